@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 var dryRunChoices = []string{"none", "client", "server"}
@@ -87,7 +87,7 @@ func GiveUpPartitionField(ctx context.Context, cluster *Cluster, set *appsv1.Sta
 		return err
 	}
 	_, err = cluster.changeOwners(ctx, set, func(set *appsv1.StatefulSet) ([]metav1.ManagedFieldsEntry, bool) {
-		if events.IsManaged(set.Labels) {
+		if keys.IsManaged(set.Labels) {
 			return ownership.Anchored(set, FieldManager, ownership.Partition)
 		}
 		return ownership.Released(set.ManagedFields, FieldManager)

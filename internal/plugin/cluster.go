@@ -18,12 +18,14 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -33,13 +35,13 @@ type Cluster struct {
 	Namespace string       // of the command line or the kubeconfig
 	Flags     ClusterFlags // repeated in each printed command
 	Client    kubernetes.Interface
-	Dynamic   dynamic.Interface              // for the objects of Knative
-	API       observe.API                    // reads as roll-fn does
-	Members   func(guard.Limits) members.API // connects to etcd as the flag --via says
+	Dynamic   dynamic.Interface                 // for the objects of Knative
+	API       observe.API                       // reads as roll-fn does
+	Members   func(snapshot.Limits) members.API // connects to etcd as the flag --via says
 	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
 	Clock     func() time.Time // the local time
 
-	membersIn func(namespace string) func(guard.Limits) members.API
+	membersIn func(namespace string) func(snapshot.Limits) members.API
 }
 
 // newCluster prepares the connections to the API server and to etcd. via is the flag --via, one of ViaChoices.
@@ -54,7 +56,7 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	if err := cmp.Or(clientErr, dynamicErr, apiErr); err != nil {
 		return nil, err
 	}
-	membersIn := func(namespace string) func(guard.Limits) members.API {
+	membersIn := func(namespace string) func(snapshot.Limits) members.API {
 		return reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial).Members
 	}
 	return &Cluster{Namespace: namespace, Flags: flags, Client: client, Dynamic: dynamicClient, API: api, Members: membersIn(namespace),
@@ -122,15 +124,15 @@ var errUnmanaged = errors.New("not managed by etcdroll")
 // not have the label of etcdroll.
 func (c *Cluster) ManagedStatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
 	set, err := c.StatefulSet(ctx, name)
-	if err == nil && !events.IsManaged(set.Labels) {
-		advice := guard.Say("The commands status and replace-member work without it.").
+	if err == nil && !keys.IsManaged(set.Labels) {
+		advised := advice.Say("The commands status and replace-member work without it.").
 			Run("To let etcdroll manage it", c.Flags.PluginCommand("adopt", c.Namespace, name))
 		if operator := OperatorOf(set); operator != "" {
-			advice = guard.Say("Leave it to its operator ("+operator+").").
+			advised = advice.Say("Leave it to its operator ("+operator+").").
 				Run("To see its members", c.Flags.PluginCommand("status", c.Namespace, name))
 		}
 		err = fmt.Errorf("StatefulSet %s/%s is %w, because it does not have the label %s=true. %s",
-			c.Namespace, name, errUnmanaged, events.LabelManaged, advice)
+			c.Namespace, name, errUnmanaged, keys.LabelManaged, advised)
 	}
 	return set, err
 }
@@ -142,7 +144,7 @@ func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.Sta
 		return nil, nil, err
 	}
 	if name == "" {
-		managed, err := cluster.StatefulSets(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+		managed, err := cluster.StatefulSets(ctx, metav1.ListOptions{LabelSelector: keys.ManagedSelector})
 		if err != nil {
 			return nil, nil, fmt.Errorf("no StatefulSet is named, and the search for one has failed: %w", err)
 		}
@@ -171,7 +173,7 @@ func (c *Cluster) Annotate(ctx context.Context, set *appsv1.StatefulSet, annotat
 }
 
 // ReadSet converts the StatefulSet to the type that the checks of etcdroll use. Defaults are filled in.
-func ReadSet(set *appsv1.StatefulSet) guard.Set {
+func ReadSet(set *appsv1.StatefulSet) snapshot.Set {
 	return observe.Read(set, nil, time.Time{}).Set
 }
 
@@ -183,7 +185,7 @@ func IsMarked(set *appsv1.StatefulSet) bool {
 // KeysOfEtcdroll returns the keys of the labels or annotations that belong to etcdroll, in alphabetical
 // order.
 func KeysOfEtcdroll(values map[string]string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(values)), func(key string) bool { return !strings.HasPrefix(key, events.Prefix) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(values)), func(key string) bool { return !strings.HasPrefix(key, keys.Prefix) })
 }
 
 func NamespaceText(namespace string) string {

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/advice"
 )
 
 // ClusterFlags are the flags that chose the cluster, such as " --context='prod'". Every
@@ -46,7 +46,7 @@ func (f ClusterFlags) Command(line string) string {
 }
 
 // Advice returns the advice as text, with the flags in its command.
-func (f ClusterFlags) Advice(a guard.Advice) string {
+func (f ClusterFlags) Advice(a advice.Advice) string {
 	a.Command = f.Command(a.Command)
 	return a.String()
 }
@@ -73,7 +73,7 @@ func (f ClusterFlags) ForHelm() string {
 
 // ShellWord quotes a name that may come from an annotation, unless it is plain.
 func ShellWord(name string) string {
-	if guard.IsPlainName(name) {
+	if advice.IsPlainName(name) {
 		return name
 	}
 	return ShellQuoted(name)

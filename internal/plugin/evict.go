@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -31,8 +31,8 @@ type DryEviction struct {
 func (c *Cluster) evictAsDryRun(ctx context.Context, pod *corev1.Pod) DryEviction {
 	const dryRun = true
 	warnings, err := c.Evict(ctx, pod, dryRun)
-	tried := DryEviction{Pod: pod.Name, Reviewed: slices.Contains(warnings, events.EvictionReviewed)}
-	tried.Answered = tried.Reviewed || slices.Contains(warnings, events.EvictionNotGuarded)
+	tried := DryEviction{Pod: pod.Name, Reviewed: slices.Contains(warnings, keys.EvictionReviewed)}
+	tried.Answered = tried.Reviewed || slices.Contains(warnings, keys.EvictionNotGuarded)
 	if !tried.Answered && !apierrors.IsTooManyRequests(err) { // a PodDisruptionBudget refuses only after the webhooks
 		tried.Err = err
 	}
@@ -90,7 +90,7 @@ func (e evictor) evict(ctx context.Context, pod *corev1.Pod, dryRun bool) (warni
 	}
 	// With this annotation, the webhook never allows the eviction without an answer of roll-fn.
 	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
-		Namespace: pod.Namespace, Name: pod.Name, Annotations: map[string]string{events.AnnotationOnlyReviewed: "true"},
+		Namespace: pod.Namespace, Name: pod.Name, Annotations: map[string]string{keys.AnnotationOnlyReviewed: "true"},
 	}, DeleteOptions: options}
 	result := request.
 		MaxRetries(0). // return a refusal at once, so that the user sees the reason
@@ -103,7 +103,7 @@ func (e evictor) evict(ctx context.Context, pod *corev1.Pod, dryRun bool) (warni
 
 // RefusedDrain returns the last refusal of an eviction, as long as its tool may still be asking; otherwise nil.
 func RefusedDrain(set *appsv1.StatefulSet, now time.Time) *stored.Refusal {
-	if !events.IsManaged(set.Labels) {
+	if !keys.IsManaged(set.Labels) {
 		return nil
 	}
 	return stored.RefusalWithin(5*time.Minute, set.Annotations, now)

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestOnlyTheWarningInADryRunProvesTheWebhook(t *testing.T) {
@@ -34,7 +34,7 @@ func TestOnlyTheWarningInADryRunProvesTheWebhook(t *testing.T) {
 				t.Errorf("%s: not a dry run for every webhook: %s, %+v, %v", name, r.URL, eviction, err)
 			}
 			if c.warns {
-				w.Header().Set("Warning", "299 - "+strconv.Quote(events.EvictionReviewed))
+				w.Header().Set("Warning", "299 - "+strconv.Quote(keys.EvictionReviewed))
 			}
 			w.WriteHeader(c.status)
 		}))

@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // FieldManager is the field manager of the plugin, and of the kubectl commands that it prints. It must not begin
@@ -65,7 +65,7 @@ func keyOfEtcdroll(path fieldpath.Path) string {
 	if len(path) != depth || path[0].String() != ".metadata" || path[2].FieldName == nil {
 		return ""
 	}
-	if key := *path[2].FieldName; strings.HasPrefix(key, events.Prefix) {
+	if key := *path[2].FieldName; strings.HasPrefix(key, keys.Prefix) {
 		return key
 	}
 	return ""

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Problem is the shape that a failure has in every command: what is wrong, the evidence, the state of etcd, and what to
@@ -26,9 +26,9 @@ type Problem struct {
 	// Etcd is what its clients have now.
 	Etcd string
 	// Advice is in the order in which to try it. Its commands have no placeholders.
-	Advice []guard.Advice
+	Advice []advice.Advice
 	// LastResorts have a risk, and are for when Advice does not help.
-	LastResorts []guard.Advice
+	LastResorts []advice.Advice
 	Runbook     string
 	Flags       ClusterFlags
 }
@@ -120,7 +120,7 @@ func (p Problem) Quotes(style terminal.Style) (lines []string) {
 // WhatToDo shows the advice, the last resorts, and where to read more. Of several pieces with one command, the first counts.
 func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
 	shown := map[string]bool{"": true}
-	add := func(first string, list []guard.Advice) {
+	add := func(first string, list []advice.Advice) {
 		for _, a := range list {
 			a.Command = p.Flags.Command(a.Command)
 			if key := cmp.Or(a.Command, a.Text); !shown[key] {
@@ -141,7 +141,7 @@ func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
 }
 
 // AdviceLines wraps the advice, and keeps its command whole.
-func AdviceLines(style terminal.Style, first, rest string, a guard.Advice) []string {
+func AdviceLines(style terminal.Style, first, rest string, a advice.Advice) []string {
 	text := a.Text
 	if a.Command != "" {
 		text += " " + a.Purpose + ", run:"

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/advice"
 )
 
 func TestAProblemKeepsItsShapeAsAnError(t *testing.T) {
 	p := Problem{
 		What: "db/etcd is down", Code: "Crashes", Evidence: []string{"etcd-0 says:\nkubectl not found", "etcd-1 too", "etcd-1 too"},
 		Etcd: "no quorum", Flags: " --context='a'",
-		Advice: []guard.Advice{{}, guard.Say("Look.").Run("For that", "kubectl get pods"), guard.Say("").Run("Or", "kubectl get pods")},
+		Advice: []advice.Advice{{}, advice.Say("Look.").Run("For that", "kubectl get pods"), advice.Say("").Run("Or", "kubectl get pods")},
 	}
 	const want = `step 2: db/etcd is down (Crashes)
   cause: etcd-0 says: kubectl not found

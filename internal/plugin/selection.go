@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Selection chooses StatefulSets of one namespace, as kubectl does: by their names, with --all or with -l.
@@ -34,7 +34,7 @@ func (c *CLI) AddSelection(command *cobra.Command, single cobra.PositionalArgs) 
 		return single(command, names)
 	}
 	command.ValidArgsFunction = func(command *cobra.Command, given []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		names, directive := c.CompleteStatefulSet(events.ManagedSelector)(command, nil, prefix)
+		names, directive := c.CompleteStatefulSet(keys.ManagedSelector)(command, nil, prefix)
 		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(given, name) }), directive
 	}
 	return s
@@ -75,7 +75,7 @@ func (s *Selection) Connect(ctx context.Context, given []string) (cluster *Clust
 		return nil, nil, err
 	}
 	for _, set := range list.Items {
-		if events.IsManaged(set.Labels) {
+		if keys.IsManaged(set.Labels) {
 			names = append(names, set.Name)
 		} else if !s.all || IsMarked(&set) {
 			_, _ = fmt.Fprintf(s.cli.ErrOut, "warning: %s/%s is left out, because etcdroll does not manage it\n", set.Namespace, set.Name)

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/advice"
 )
 
 // The function stores its message as one text, in an annotation or an Event. In every release, a command comes last, as
@@ -22,10 +22,10 @@ var commandOfFunction = regexp.MustCompile(`^(.*); ([^;]*run): (kubectl (?:` +
 	`(?: --field-manager=[a-z-]+)?))$`)
 
 // SplitMessage takes the command off a message of the function. The advice is empty if there is none.
-func SplitMessage(message string) (text string, advice guard.Advice) {
+func SplitMessage(message string) (text string, advised advice.Advice) {
 	found := commandOfFunction.FindStringSubmatch(message)
 	if found == nil {
-		return message, guard.Advice{}
+		return message, advice.Advice{}
 	}
 	return found[1], StoredAdvice(found[2], found[3])
 }
@@ -33,16 +33,16 @@ func SplitMessage(message string) (text string, advice guard.Advice) {
 var wordRun = regexp.MustCompile(`(?:^|,? )run$`)
 
 // StoredAdvice takes a command with the words that the function stores before it, such as "to continue, run".
-func StoredAdvice(words, command string) guard.Advice {
+func StoredAdvice(words, command string) advice.Advice {
 	purpose := cmp.Or(wordRun.ReplaceAllString(words, ""), "next")
 	if before, isAlternative := strings.CutSuffix(purpose, ", or"); isAlternative {
 		purpose = before + ". Otherwise"
 	}
 	if firstWord, _, _ := strings.Cut(purpose, " "); strings.Contains(firstWord, "-") { // the name of a pod keeps its case
-		return guard.Say("").Run(purpose, command)
+		return advice.Say("").Run(purpose, command)
 	}
 	first, size := utf8.DecodeRuneInString(purpose)
-	return guard.Say("").Run(string(unicode.ToUpper(first))+purpose[size:], command)
+	return advice.Say("").Run(string(unicode.ToUpper(first))+purpose[size:], command)
 }
 
 // InMessage adds the flags to the command of a message of the function, which knows no flags.

@@ -7,9 +7,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -20,7 +22,7 @@ func (c *Cluster) ObserveAny(ctx context.Context, name string) (*observe.Observa
 	observer := c.Observer(c.API)
 	observer.AsIfManaged = true
 	observed, _, err := observer.Measure(ctx, events.Target{Namespace: c.Namespace, Name: name})
-	if err == nil && observed.Object != nil && !events.IsManaged(observed.Object.Labels) {
+	if err == nil && observed.Object != nil && !keys.IsManaged(observed.Object.Labels) {
 		observed.Set.Managed = false
 		ForgetRollout(&observed.Observed)
 	}
@@ -30,8 +32,8 @@ func (c *Cluster) ObserveAny(ctx context.Context, name string) (*observe.Observa
 // ForgetRollout drops what etcdroll has left on a StatefulSet that it no longer manages. A halt or a pause holds nothing
 // back there. That two members had different data is still true.
 func ForgetRollout(o *roll.Observed) {
-	o.Status, o.Paused = roll.Status{}, false
-	o.Record = roll.Record{UID: o.Record.UID, Mismatch: o.Record.Mismatch}
+	o.Status, o.Paused = rollout.Status{}, false
+	o.Record = rollout.Record{UID: o.Record.UID, Mismatch: o.Record.Mismatch}
 }
 
 // OperatorOf names the object or the program by which an operator controls the StatefulSet, such as "Etcd main". It is
@@ -59,19 +61,19 @@ func operatorsObject(set *appsv1.StatefulSet) *metav1.OwnerReference {
 }
 
 // LeaveToOperator takes the place of all advice that would change an operator's StatefulSet, pods or members.
-func LeaveToOperator(set *appsv1.StatefulSet) guard.Advice {
-	advice := guard.Say("Repair it through its operator (" + OperatorOf(set) + "), which may undo a change by hand, " +
+func LeaveToOperator(set *appsv1.StatefulSet) advice.Advice {
+	advised := advice.Say("Repair it through its operator (" + OperatorOf(set) + "), which may undo a change by hand, " +
 		"or act at the same time.")
 	owner := operatorsObject(set)
 	if owner == nil {
-		return advice
+		return advised
 	}
 	resource := strings.ToLower(owner.Kind)
 	if group, _, hasGroup := strings.Cut(owner.APIVersion, "/"); hasGroup {
 		resource += "." + group
 	}
-	if !guard.IsPlainName(resource) || !guard.IsPlainName(owner.Name) {
-		return advice
+	if !advice.IsPlainName(resource) || !advice.IsPlainName(owner.Name) {
+		return advised
 	}
-	return advice.Run("To see what the operator reports", "kubectl describe "+resource+" "+owner.Name+" -n "+set.Namespace)
+	return advised.Run("To see what the operator reports", "kubectl describe "+resource+" "+owner.Name+" -n "+set.Namespace)
 }

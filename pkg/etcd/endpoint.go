@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"net"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Endpoint says how to reach one member.
@@ -53,11 +53,11 @@ func (c Credentials) MarshalText() ([]byte, error) { return []byte(c.String()), 
 
 // Reading is the result of a probe. Missing data has the zero value, with which no gate passes.
 type Reading struct {
-	Members    []guard.Member // by the index of the pod
-	Commit     uint64         // the leader's commit index at the beginning of the probe; 0 if unknown
-	AlarmsRead guard.Answer   // No: the etcd user may not read the alarms
-	Alarms     []guard.Alarm
-	Auth       guard.Answer // whether authentication is enabled in etcd
+	Members    []snapshot.Member // by the index of the pod
+	Commit     uint64            // the leader's commit index at the beginning of the probe; 0 if unknown
+	AlarmsRead snapshot.Answer   // No: the etcd user may not read the alarms
+	Alarms     []snapshot.Alarm
+	Auth       snapshot.Answer // whether authentication is enabled in etcd
 
 	// ReadMetrics adds to Members what only their metrics say. It is nil if the probe has done that.
 	ReadMetrics func(context.Context) `json:"-"`

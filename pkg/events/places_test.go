@@ -4,6 +4,8 @@ import (
 	"os"
 	"regexp"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // adopt calls a key unknown if it has no place.
@@ -13,7 +15,7 @@ func TestEveryKeyHasAPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, match := range regexp.MustCompile(`(?:Label|Annotation)\w+ += (?:Prefix \+ "|"etcdroll\.dev/)([\w-]+)"`).FindAllSubmatch(source, -1) {
-		if _, has := Places[Prefix+string(match[1])]; !has {
+		if _, has := keys.Places[keys.Prefix+string(match[1])]; !has {
 			t.Errorf("Places lacks %s", match[1])
 		}
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 	"github.com/cloudevents/sdk-go/v2/types"
+
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // RequestKind says what an event asks for.
@@ -184,7 +186,7 @@ func readHaltID(e event.Event, r *Request) error {
 	}
 	if data.HaltID == "" { // what a script sends that has found no annotation
 		return malformed("data.haltId", "is empty. Send the annotation %s of %s. If there is none, the name is wrong or the rollout is not halted",
-			AnnotationHaltID, r.Target)
+			keys.AnnotationHaltID, r.Target)
 	}
 	if len(data.HaltID) > maxHaltID || !haltIDPattern.MatchString(data.HaltID) {
 		return malformed("data.haltId", "%s is not the id of a halt", quote(data.HaltID))

@@ -9,11 +9,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -97,13 +99,13 @@ var errNoLongerSafe = errors.New("pod not deleted: since the announcement its me
 // safeToReplace is the last check before a pod is replaced.
 func (a *Actor) safeToReplace(ctx context.Context, observed *observe.Observation, decision roll.Decision) bool {
 	return lastcheck.Passes(&observed.Observed, decision, lastcheck.Reader{
-		Pods:    func(indexes []int) []guard.Pod { return a.readPods(ctx, observed, indexes) },
+		Pods:    func(indexes []int) []snapshot.Pod { return a.readPods(ctx, observed, indexes) },
 		MayLead: func(index int) bool { return observed.MayNeedLeaderMove(ctx, index) },
 	})
 }
 
-func (a *Actor) readPods(ctx context.Context, observed *observe.Observation, indexes []int) []guard.Pod {
-	pods := make([]guard.Pod, len(indexes))
+func (a *Actor) readPods(ctx context.Context, observed *observe.Observation, indexes []int) []snapshot.Pod {
+	pods := make([]snapshot.Pod, len(indexes))
 	var all sync.WaitGroup
 	for n, i := range indexes {
 		all.Go(func() {
@@ -131,7 +133,7 @@ func (a *Actor) podChangedSinceRead(ctx context.Context, observed *observe.Obser
 
 // write patches the StatefulSet. It never repeats the request, because the first one may have
 // arrived.
-func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write) (Result, error) {
+func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *rollout.Write) (Result, error) {
 	body, err := patch.ForWrite(observed.Object, w)
 	if err != nil {
 		return Nothing, err
@@ -168,7 +170,7 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 		return nil
 	}
 	refusal := stored.FormatRefusal(e.Request, stored.Refusal{At: observed.Now, Why: stored.SaidBy(a.Home, why)})
-	body, err := patch.Merge(observed.Object, map[string]any{events.AnnotationEvictionRefused: refusal}, nil)
+	body, err := patch.Merge(observed.Object, map[string]any{keys.AnnotationEvictionRefused: refusal}, nil)
 	if err != nil {
 		return err
 	}
@@ -242,7 +244,7 @@ func (a *Actor) deletePod(ctx context.Context, observed *observe.Observation, e 
 
 // stillToDelete reports whether the decision to delete the observed pod is still right for
 // its current state.
-func stillToDelete(current, observed guard.Pod) bool {
+func stillToDelete(current, observed snapshot.Pod) bool {
 	return current.UID == observed.UID && current.Owned == observed.Owned && current.Revision == observed.Revision &&
 		current.Terminating == observed.Terminating && current.Ready == observed.Ready
 }

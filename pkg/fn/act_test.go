@@ -13,9 +13,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -25,7 +26,7 @@ func TestPodsAreOrderedByNumberAndPartitionIsAnIndex(t *testing.T) {
 	cluster.StatefulSet.Spec.Ordinals = &appsv1.StatefulSetOrdinals{Start: 8} // in alphabetical order, etcd-10 would come first
 	for i, name := range []string{"etcd-8", "etcd-9", "etcd-10"} {
 		delete(cluster.Pods, fmt.Sprintf("etcd-%d", i))
-		cluster.Pods[name] = newPod(name, observetest.OldRevision)
+		cluster.Pods[name] = newPod(name, fixture.OldRevision)
 	}
 	observed, decision, err := newObserver(cluster).Decide(t.Context(), target, roll.Intent{})
 	if err != nil {
@@ -40,12 +41,12 @@ func TestPodsAreOrderedByNumberAndPartitionIsAnIndex(t *testing.T) {
 // Case ET-21 in test/cases.
 func TestPodIsReplacedOnlyIfItsMemberSaysThatItDoesNotLead(t *testing.T) {
 	for name, c := range map[string]struct {
-		leads    guard.Answer
+		leads    snapshot.Answer
 		replaced bool
 	}{
-		"has just become the leader": {guard.Yes, false},
-		"no longer answers":          {guard.Unknown, false},
-		"is still a follower":        {guard.No, true},
+		"has just become the leader": {snapshot.Yes, false},
+		"no longer answers":          {snapshot.Unknown, false},
+		"is still a follower":        {snapshot.No, true},
 	} {
 		cluster := newFakeCluster(3).withNewTemplate()
 		cluster.LeadsAnswers[2] = c.leads
@@ -133,7 +134,7 @@ func TestChangedPodIsDeletedOnlyIfTheChangeIsIrrelevant(t *testing.T) {
 		"another message":  {func(p *corev1.Pod) { p.Status.Message = "x" }, true},
 		"another pod":      {func(p *corev1.Pod) { p.UID = "uid-other" }, false},
 		"not ready":        {func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }, false},
-		"another revision": {func(p *corev1.Pod) { p.Labels[events.PodRevisionLabel] = observetest.NewRevision }, false},
+		"another revision": {func(p *corev1.Pod) { p.Labels[keys.PodRevisionLabel] = fixture.NewRevision }, false},
 		"terminating":      {func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.NewTime(noon)) }, false},
 	} {
 		cluster := withOnDelete(newFakeCluster(3).withNewTemplate())
@@ -176,7 +177,7 @@ func withBrokenPod(cluster *fakeCluster) *fakeCluster {
 	p.Status.Conditions[0].Status = corev1.ConditionFalse // not Ready
 	p.Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 	*cluster.Members[2] = unreachable()
-	cluster.LeadsAnswers[2] = guard.Unknown // the member does not say whether it leads
+	cluster.LeadsAnswers[2] = snapshot.Unknown // the member does not say whether it leads
 	return cluster
 }
 
@@ -204,8 +205,8 @@ func TestWithoutPermissionTheMessageNamesTheCommand(t *testing.T) {
 		cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
 		change(cluster)
 		got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
-		if got.eventType() != events.TypeHalted || len(cluster.deletes) > 0 || !strings.Contains(cluster.Annotation(t, events.AnnotationMessage), "kubectl -n db delete pod etcd-2") {
-			t.Errorf("%s: status %d, event %q: %s", name, got.status, got.eventType(), cluster.Annotation(t, events.AnnotationMessage))
+		if got.eventType() != events.TypeHalted || len(cluster.deletes) > 0 || !strings.Contains(cluster.Annotation(t, keys.AnnotationMessage), "kubectl -n db delete pod etcd-2") {
+			t.Errorf("%s: status %d, event %q: %s", name, got.status, got.eventType(), cluster.Annotation(t, keys.AnnotationMessage))
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -39,7 +40,7 @@ type Response struct {
 func (v *Reconciliation) continueEvent(intent roll.Intent, at time.Time, parent *event.Event) *event.Event {
 	wanted := false
 	switch {
-	case intent.Kind == roll.Evict, intent.Kind == roll.Hint, v.Decision.Reason == roll.ReasonFoundUnlocked:
+	case intent.Kind == roll.Evict, intent.Kind == roll.Hint, v.Decision.Reason == rollout.ReasonFoundUnlocked:
 		return nil
 	case v.gaveWay, v.Err != nil:
 		return nil
@@ -93,7 +94,7 @@ func (v *Reconciliation) statusWithoutEvent() int {
 	switch {
 	case v.Err != nil:
 		return http.StatusServiceUnavailable // the sender must send this event again
-	case v.Decision.Reason == roll.ReasonNotManaged:
+	case v.Decision.Reason == rollout.ReasonNotManaged:
 		return http.StatusForbidden // etcdroll may not change this StatefulSet
 	case v.mustCheckAgain():
 		return http.StatusAccepted // a later event continues the rollout

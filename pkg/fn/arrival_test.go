@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +21,7 @@ func TestEtcdIsTriedOnArrivalAndAgainInTheWindow(t *testing.T) {
 	open := c.closeWindow()
 	c.runUntil(func() bool { return c.observed().Acceptance().OnlyWaitsFor != "" })
 	c.runUntil(nil)
-	c.wantStatus(roll.PhasePending, roll.ReasonWaitingForWindow, "etcd-2 is next", 0)
+	c.wantStatus(rollout.PhasePending, rollout.ReasonWaitingForWindow, "etcd-2 is next", 0)
 	if a := c.observed().Acceptance(); a.Trial != roll.TrialPassed || !slices.Equal(c.story, []string{"rehearsal"}) {
 		t.Fatalf("%+v after %q", a, c.story)
 	}
@@ -46,11 +47,11 @@ func TestATrialFromTheLastWindowIsRepeated(t *testing.T) {
 func TestARefusalBeforeAWindowReachesTheToolsAndThenCostsNoEvent(t *testing.T) {
 	byTrial := rehearsingByDefault(t, "")
 	byTrial.failing = "rehearsal"
-	for reason, c := range map[roll.Reason]*jobCluster{roll.ReasonGatesFailed: withMovedData(t), roll.ReasonRehearsalFailed: byTrial} {
+	for reason, c := range map[rollout.Reason]*jobCluster{rollout.ReasonGatesFailed: withMovedData(t), rollout.ReasonRehearsalFailed: byTrial} {
 		c.closeWindow()
 		c.runUntil(func() bool { return c.observed().Blocked() })
 		c.runUntil(nil)
-		c.wantStatus(roll.PhaseBlocked, reason, "", 0)
+		c.wantStatus(rollout.PhaseBlocked, reason, "", 0)
 		c.wantRefusal(c.StatefulSet.Status.UpdateRevision, "")
 	}
 }

@@ -22,13 +22,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -57,7 +57,7 @@ func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 	w.handler = newHandler(w.fakeCluster)
 	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
 	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return w }
+	w.handler.Observer.NewEtcdAPI = func(snapshot.Limits) members.API { return w }
 	if broker {
 		w.handler.MaxWait = 20 * time.Second
 	}
@@ -66,11 +66,11 @@ func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 
 func (w *blindWorld) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) etcd.Reading {
 	time.Sleep(w.checkTime)
-	return etcd.Reading{Members: slices.Repeat([]guard.Member{unreachable()}, len(endpoints))}
+	return etcd.Reading{Members: slices.Repeat([]snapshot.Member{unreachable()}, len(endpoints))}
 }
 
-func (*blindWorld) Leads(context.Context, etcd.Endpoint, etcd.Credentials) guard.Answer {
-	return guard.Unknown
+func (*blindWorld) Leads(context.Context, etcd.Endpoint, etcd.Credentials) snapshot.Answer {
+	return snapshot.Unknown
 }
 
 func (*blindWorld) Secret(context.Context, string, string) (*corev1.Secret, error) {
@@ -149,7 +149,7 @@ func (w *blindWorld) drain(name string, until time.Time) {
 
 // needsUnlistedSecret gives etcd a certificate that the function may not read.
 func (w *blindWorld) needsUnlistedSecret() {
-	w.StatefulSet.Spec.Template = observetest.StatefulSetWithTLS().Spec.Template
+	w.StatefulSet.Spec.Template = fixture.StatefulSetWithTLS().Spec.Template
 	for _, pod := range w.Pods {
 		pod.Spec = w.StatefulSet.Spec.Template.Spec
 	}

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -15,7 +16,7 @@ import (
 // state of the StatefulSet that it has seen. An event without a UID, as from a script, names none, even if it has a
 // sequence number of 0.
 func toCheck(e *event.Event, r events.Request) roll.Intent {
-	check := roll.Intent{Kind: roll.Check, Hold: new(roll.Hold(r.Hold))}
+	check := roll.Intent{Kind: roll.Check, Hold: new(rollout.Hold(r.Hold))}
 	var data struct {
 		events.Diverged
 		Seq *int64 `json:"seq"` // a missing one is not 0
@@ -39,26 +40,26 @@ func seenEarlier(a, b roll.Seen) bool {
 
 // toDropped returns what the trigger remembers of annotations that are gone. Its texts go into the record, so they are
 // kept short, and its reasons are ones that this version can explain.
-func toDropped(told events.Dropped) roll.Dropped {
+func toDropped(told events.Dropped) rollout.Dropped {
 	const longestName = 100
 	short := func(text string) string { return safetext.OneLine(text, longestName) }
-	known := func(reason string, otherwise roll.Reason) roll.Reason {
-		if reason != "" && roll.Explain(roll.Reason(reason)).Reason == "" {
+	known := func(reason string, otherwise rollout.Reason) rollout.Reason {
+		if reason != "" && roll.Explain(rollout.Reason(reason)).Reason == "" {
 			return otherwise
 		}
-		return roll.Reason(reason)
+		return rollout.Reason(reason)
 	}
 	if len(validation.IsDNS1123Subdomain(told.FailedJob)) > 0 { // it becomes part of a printed command
 		told.FailedJob = ""
 	}
-	var mismatch roll.Mismatch
+	var mismatch rollout.Mismatch
 	if json.Unmarshal([]byte(told.Mismatch), &mismatch) != nil {
-		mismatch = roll.Mismatch{}
+		mismatch = rollout.Mismatch{}
 	}
-	return roll.Dropped{
+	return rollout.Dropped{
 		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
 		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
 		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times, Mismatch: mismatch,
-		Halt: known(told.Halt, roll.ReasonRecordLost), Refusal: known(told.Refusal, roll.ReasonGatesFailed),
+		Halt: known(told.Halt, rollout.ReasonRecordLost), Refusal: known(told.Refusal, rollout.ReasonGatesFailed),
 	}
 }

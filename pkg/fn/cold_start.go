@@ -3,6 +3,7 @@ package fn
 import (
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -26,7 +27,7 @@ func (v *Reconciliation) excuseColdStart(started time.Time) {
 		return
 	}
 	d, o := v.Decision, v.Observation.Observed
-	reportsSilence := d.Outcome == roll.Blocked && d.Reason == roll.ReasonNoMemberAnswers && d.Write != nil
+	reportsSilence := d.Outcome == roll.Blocked && d.Reason == rollout.ReasonNoMemberAnswers && d.Write != nil
 	switch {
 	case lastcheck.EvictsBlindly(d) && !v.drainHasAskedBefore(started):
 		// This refusal notes the blindness in the record, for the next process.

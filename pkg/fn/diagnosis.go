@@ -4,9 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -15,7 +16,7 @@ func (v *Reconciliation) diagnose() diagnosis.Cluster {
 	o := v.Observation
 	return diagnosis.Join(diagnosis.Facts{Snapshot: o.Snapshot, Deletion: o.DeletionFacts(), Rollout: diagnosis.Rollout{
 		Base: o.Record.Base, Halted: v.Decision.Outcome == roll.Halted,
-		Revert: guard.Say("If the change of the template can cause this, revert it."),
+		Revert: advice.Say("If the change of the template can cause this, revert it."),
 	}})
 }
 
@@ -42,9 +43,9 @@ func (v *Reconciliation) nameFaults() {
 
 // haltRemedy prefers the diagnosis to the general advice for the reason. It leaves the command to the plugin, which can
 // read logs and hashes, and knows the state at the time when a person acts.
-func (v *Reconciliation) haltRemedy() guard.Advice {
+func (v *Reconciliation) haltRemedy() advice.Advice {
 	general := v.Decision.Advice(v.Observation.Observed)
-	aboutAPod := []roll.Reason{roll.ReasonNotReady, roll.ReasonPodBroken, roll.ReasonNotHealthy, roll.ReasonUnschedulable}
+	aboutAPod := []rollout.Reason{rollout.ReasonNotReady, rollout.ReasonPodBroken, rollout.ReasonNotHealthy, rollout.ReasonUnschedulable}
 	if !slices.Contains(aboutAPod, v.Decision.Reason) {
 		return general
 	}
@@ -53,6 +54,6 @@ func (v *Reconciliation) haltRemedy() guard.Advice {
 	if len(found) == 0 {
 		return general
 	}
-	advice := guard.Say(found[0].Remedy.Text + " After a repair, resume the rollout.")
-	return advice.Run("For the error and the next step", "kubectl etcdroll status NAME").For(guard.Subject{Set: cluster.Set})
+	advised := advice.Say(found[0].Remedy.Text + " After a repair, resume the rollout.")
+	return advised.Run("For the error and the next step", "kubectl etcdroll status NAME").For(advice.Subject{Set: cluster.Set})
 }

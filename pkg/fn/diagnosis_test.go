@@ -4,21 +4,22 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestAHaltNamesAMemberWithoutAPodOnceAndOffersNoRemoval(t *testing.T) {
 	o := &observe.Observation{}
-	o.Set, o.Pods = guard.Set{Namespace: "db", Name: "etcd", Replicas: 2}, make([]guard.Pod, 2)
-	list := []guard.Peer{{ID: 1}, {ID: 2}, {ID: 3, Name: "etcd-2"}}
+	o.Set, o.Pods = snapshot.Set{Namespace: "db", Name: "etcd", Replicas: 2}, make([]snapshot.Pod, 2)
+	list := []snapshot.Peer{{ID: 1}, {ID: 2}, {ID: 3, Name: "etcd-2"}}
 	for _, p := range list[:2] {
-		o.Members = append(o.Members, guard.Member{Reached: true, Read: guard.Yes, ID: p.ID, Leader: 1, Cluster: 9, Peers: list})
+		o.Members = append(o.Members, snapshot.Member{Reached: true, Read: snapshot.Yes, ID: p.ID, Leader: 1, Cluster: 9, Peers: list})
 	}
-	write := &roll.Write{Status: roll.Status{Message: "gates"}}
+	write := &rollout.Write{Status: rollout.Status{Message: "gates"}}
 	v := Reconciliation{Observation: o, Decision: roll.Decision{
-		Outcome: roll.Halted, Reason: roll.ReasonNotHealthy, Message: "gates", Write: write,
+		Outcome: roll.Halted, Reason: rollout.ReasonNotHealthy, Message: "gates", Write: write,
 	}}
 	for range 2 {
 		v.nameFaults()

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Case SS-52 in test/cases.
@@ -25,7 +25,7 @@ func TestANewProcessThatIsBlindHoldsTheDrainUntilAPostedResume(t *testing.T) {
 
 		w.handler = newHandler(w.fakeCluster)
 		w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
-		w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return w }
+		w.handler.Observer.NewEtcdAPI = func(snapshot.Limits) members.API { return w }
 		allowed, why := w.asks("etcd-1", time.Minute, 10*time.Minute)
 		named := regexp.MustCompile(`etcd-2 was not healthy; .* kubectl etcdroll resume etcd -n db --halt-id=([\w-]+)`).FindStringSubmatch(why)
 		if allowed || named == nil {

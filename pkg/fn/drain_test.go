@@ -16,13 +16,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // seesMembers lets the function reach the healthy members of the fake cluster.
 func seesMembers(w *blindWorld) {
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return w.fakeCluster }
+	w.handler.Observer.NewEtcdAPI = func(snapshot.Limits) members.API { return w.fakeCluster }
 }
 
 func dropsPackets(w *blindWorld) { w.checkTime = 3500 * time.Millisecond }
@@ -32,7 +32,7 @@ func hasSettings(text string) func(*blindWorld) {
 	return func(w *blindWorld) {
 		seesMembers(w)
 		w.StatefulSet = w.StatefulSet.DeepCopy()
-		w.StatefulSet.Annotations[events.AnnotationConfig] = "settings"
+		w.StatefulSet.Annotations[keys.AnnotationConfig] = "settings"
 		if text != "" {
 			w.ConfigMaps["settings"] = &corev1.ConfigMap{Data: map[string]string{"config.yaml": text}}
 		}
@@ -248,7 +248,7 @@ func TestAMistakeInOurOwnSettingsLeavesNoPodWithoutANode(t *testing.T) {
 		w.Pods["etcd-2"].CreationTimestamp = metav1.Now()
 		sendEvent(t, w.handler, divergedEvent())
 		if got := partition(w.StatefulSet); got != 2 {
-			t.Errorf("partition %d: %s", got, w.StatefulSet.Annotations[events.AnnotationMessage])
+			t.Errorf("partition %d: %s", got, w.StatefulSet.Annotations[keys.AnnotationMessage])
 		}
 	})
 }

@@ -14,10 +14,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -51,7 +52,7 @@ func TestADrainOfTheLeaderMovesItToAMemberThatStays(t *testing.T) {
 		cluster.Pods["etcd-1"].Spec.NodeName, cluster.Pods["etcd-2"].Spec.NodeName = "node-1", "node-2"
 		cluster.Nodes = map[string]corev1.NodeSpec{"node-2": node}
 		sendEvent(t, newHandler(cluster), evictEvent("etcd-0"), preferReply)
-		if len(cluster.Moves) != 1 || cluster.Moves[0] != observetest.MemberID(1) {
+		if len(cluster.Moves) != 1 || cluster.Moves[0] != fixture.MemberID(1) {
 			t.Errorf("%s: moves to %v", tool, cluster.Moves)
 		}
 	}
@@ -80,7 +81,7 @@ func notesSickMember(t *testing.T, cluster *fakeCluster) {
 func TestARefusedEvictionHasAReasonAndTakesNoStep(t *testing.T) {
 	cluster := newFakeCluster(3)
 	notesSickMember(t, cluster)
-	handler, record := newHandler(cluster), cluster.StatefulSet.Annotations[events.AnnotationRollout]
+	handler, record := newHandler(cluster), cluster.StatefulSet.Annotations[keys.AnnotationRollout]
 	got := sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
 	if got.eventType() != events.TypeBlocked || !golden.Matches(t, "", string(got.event.Data())) {
 		t.Errorf("event %q", got.eventType())
@@ -91,7 +92,7 @@ func TestARefusedEvictionHasAReasonAndTakesNoStep(t *testing.T) {
 		sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{Eviction: &e}, noon), preferReply)
 		annotations := cluster.StatefulSet.Annotations
 		refusal := stored.RefusalWithin(time.Minute, annotations, cluster.Now)
-		if len(cluster.patches) != want || refusal == nil || !strings.Contains(refusal.Why, "etcd-1") || annotations[events.AnnotationRollout] != record {
+		if len(cluster.patches) != want || refusal == nil || !strings.Contains(refusal.Why, "etcd-1") || annotations[keys.AnnotationRollout] != record {
 			t.Errorf("request %d: %d writes, and %v", i, len(cluster.patches), annotations)
 		}
 	}
@@ -105,7 +106,7 @@ func TestBehindABrokerTheStatefulSetHasTheReasonOfARefusal(t *testing.T) {
 	handler, e := newHandler(cluster), events.Eviction{PodUID: "uid-etcd-2", Request: "review-1", NoResponse: true}
 	send := func() (refusal string) {
 		sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{Eviction: &e}, noon), preferReply)
-		return cluster.StatefulSet.Annotations[events.AnnotationEvictionRefused]
+		return cluster.StatefulSet.Annotations[keys.AnnotationEvictionRefused]
 	}
 	send()
 	if got := send(); !golden.Matches(t, "", got) || len(cluster.patches) != 1 {
@@ -184,7 +185,7 @@ func TestARefusalOutlivesTheStepsOfARollout(t *testing.T) {
 	handler := newHandler(cluster)
 	sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
 	sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{}, noon), preferReply)
-	if annotations := cluster.StatefulSet.Annotations; len(cluster.patches) != 2 || annotations[events.AnnotationEvictionRefused] == "" {
+	if annotations := cluster.StatefulSet.Annotations; len(cluster.patches) != 2 || annotations[keys.AnnotationEvictionRefused] == "" {
 		t.Errorf("%d writes, and %v", len(cluster.patches), annotations)
 	}
 }

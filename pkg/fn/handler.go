@@ -13,6 +13,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -96,7 +97,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	response := result.response(intent, withEvent, withText, h.Clock(), parent)
 	wasJudged := intent.Kind == roll.Evict && !result.gaveWay
 	evictionRefused := wasJudged && response.Status < http.StatusBadRequest && !result.hasWritten()
-	hasCause := result.Decision.Write == nil && result.Decision.Reason != roll.ReasonGone && result.Decision.Reason != roll.ReasonNotManaged
+	hasCause := result.Decision.Write == nil && result.Decision.Reason != rollout.ReasonGone && result.Decision.Reason != rollout.ReasonNotManaged
 	if evictionRefused && (request.Eviction.NoResponse || hasCause) {
 		if err := h.Actor.writeRefusal(detached, result.Observation, request.Eviction, result.Decision.Message); err != nil {
 			h.Log.Warn("refusal of an eviction not written", "set", request.Target.String(), "error", safetext.OneLine(err.Error(), 300))

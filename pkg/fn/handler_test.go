@@ -10,10 +10,11 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -89,7 +90,7 @@ func TestEventsThatRequestNothingAreIgnored(t *testing.T) {
 // Case KN-15 in test/cases.
 func TestStatefulSetWithoutTheLabelIsNotTouched(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	delete(cluster.StatefulSet.Labels, events.LabelManaged)
+	delete(cluster.StatefulSet.Labels, keys.LabelManaged)
 	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply); got.status != http.StatusForbidden || len(cluster.patches) > 0 {
 		t.Errorf("status %d, %d patches", got.status, len(cluster.patches))
 	}
@@ -210,7 +211,7 @@ func TestEachChangeIsReportedOnce(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	*cluster.Members[1] = unreachable()
 	got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
-	if got.eventType() != events.TypeBlocked || cluster.Annotation(t, events.AnnotationPhase) != string(roll.PhaseBlocked) {
+	if got.eventType() != events.TypeBlocked || cluster.Annotation(t, keys.AnnotationPhase) != string(rollout.PhaseBlocked) {
 		t.Fatalf("status %d, event %q", got.status, got.eventType())
 	}
 	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply); got.status != http.StatusAccepted || got.event != nil || len(cluster.patches) != 1 {
@@ -222,7 +223,7 @@ func TestEachChangeIsReportedOnce(t *testing.T) {
 // of the StatefulSet can change this field.
 func TestOneRequestMarksConvergedAndGivesUpThePartitionField(t *testing.T) {
 	cluster := newFakeCluster(3)
-	cluster.StatefulSet.ManagedFields = append(cluster.StatefulSet.ManagedFields, observetest.PartitionSetBy("kubectl"), observetest.PartitionSetBy(events.FieldManager))
+	cluster.StatefulSet.ManagedFields = append(cluster.StatefulSet.ManagedFields, fixture.PartitionSetBy("kubectl"), fixture.PartitionSetBy(keys.FieldManager))
 	got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
 	if got.eventType() != events.TypeConverged {
 		t.Fatalf("status %d, event %q", got.status, got.eventType())
@@ -230,7 +231,7 @@ func TestOneRequestMarksConvergedAndGivesUpThePartitionField(t *testing.T) {
 	if observed := observe.Read(cluster.StatefulSet, nil, noon); observed.OwnsPartitionField || len(observed.OtherManagers) != 1 || len(cluster.patches) != 1 {
 		t.Errorf("etcdroll still owns the partition field: %t; other owners: %v; %d patches", observed.OwnsPartitionField, observed.OtherManagers, len(cluster.patches))
 	}
-	if cluster.Annotation(t, events.AnnotationConvergedRevision) != cluster.StatefulSet.Status.UpdateRevision || cluster.Annotation(t, events.AnnotationPhase) != string(roll.PhaseConverged) {
+	if cluster.Annotation(t, keys.AnnotationConvergedRevision) != cluster.StatefulSet.Status.UpdateRevision || cluster.Annotation(t, keys.AnnotationPhase) != string(rollout.PhaseConverged) {
 		t.Errorf("annotations %v", cluster.StatefulSet.Annotations)
 	}
 }
@@ -256,8 +257,8 @@ func TestLockingAStatefulSetBeginsNoRollout(t *testing.T) {
 func TestAResumeThatFinishesTheRolloutSucceeds(t *testing.T) {
 	cluster := newFakeCluster(3)
 	annotations := cluster.StatefulSet.Annotations
-	annotations[events.AnnotationPhase], annotations[events.AnnotationHaltID] = string(roll.PhaseHalted), "halt-7"
-	annotations[events.AnnotationHaltedRevision] = cluster.StatefulSet.Status.UpdateRevision
+	annotations[keys.AnnotationPhase], annotations[keys.AnnotationHaltID] = string(rollout.PhaseHalted), "halt-7"
+	annotations[keys.AnnotationHaltedRevision] = cluster.StatefulSet.Status.UpdateRevision
 	got := sendEvent(t, newHandler(cluster), events.NewResume(target, "halt-7", noon), preferReply)
 	if got.eventType() != events.TypeConverged {
 		t.Errorf("status %d, event %q, %q", got.status, got.eventType(), got.text)

@@ -11,9 +11,9 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 const (
@@ -34,26 +34,26 @@ var jobScenarios = map[string]struct {
 	}, "rehearsal, before, " + wholeRollout},
 	"revert during a rehearsal": {func(c *jobCluster) {
 		c.runUntilJob("rehearsal")
-		c.StatefulSet.Status.UpdateRevision = observetest.OldRevision
+		c.StatefulSet.Status.UpdateRevision = fixture.OldRevision
 	}, "rehearsal"},
 	"pause during a hook": {func(c *jobCluster) {
 		c.runUntilJob("before")
-		c.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+		c.StatefulSet.Annotations[keys.AnnotationPaused] = "true"
 		c.runUntil(nil)
-		c.wantStatus(roll.PhasePaused, roll.ReasonPaused, "", 0)
-		delete(c.StatefulSet.Annotations, events.AnnotationPaused)
+		c.wantStatus(rollout.PhasePaused, rollout.ReasonPaused, "", 0)
+		delete(c.StatefulSet.Annotations, keys.AnnotationPaused)
 	}, wholeRollout},
 	"resume after the last hook has failed": {func(c *jobCluster) {
 		c.failing = "after-each etcd-0"
 		c.runUntil(nil)
-		c.wantStatus(roll.PhaseHalted, roll.ReasonHookFailed, "container check ended with exit code 2", 1)
-		c.StatefulSet.Annotations[events.AnnotationResume] = c.observed().Status.HaltID
+		c.wantStatus(rollout.PhaseHalted, rollout.ReasonHookFailed, "container check ended with exit code 2", 1)
+		c.StatefulSet.Annotations[keys.AnnotationResume] = c.observed().Status.HaltID
 	}, wholeRollout + ", after-each etcd-0"},
 	"revert after a failed hook": {func(c *jobCluster) {
 		c.failing = "after-each etcd-2"
 		c.runUntil(nil)
-		c.wantStatus(roll.PhaseHalted, roll.ReasonHookFailed, "BackoffLimitExceeded", 1)
-		c.StatefulSet.Status.UpdateRevision = observetest.OldRevision
+		c.wantStatus(rollout.PhaseHalted, rollout.ReasonHookFailed, "BackoffLimitExceeded", 1)
+		c.StatefulSet.Status.UpdateRevision = fixture.OldRevision
 	}, firstMember + ", " + firstMember},
 }
 
@@ -70,7 +70,7 @@ func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoi
 		scenario.play(c)
 		untilLastAct = all
 		c.runUntil(nil)
-		c.wantStatus(roll.PhaseConverged, "", "", 0)
+		c.wantStatus(rollout.PhaseConverged, "", "", 0)
 		story := strings.Join(c.story, ", ")
 		if c.hookWasDelayed() {
 			story = strings.Replace(story, "before, rehearsal, restart", "before, restart", 1)
@@ -87,7 +87,7 @@ func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoi
 func (c *jobCluster) hookWasDelayed() bool {
 	for i, job := range c.created[1:] {
 		delay := job.CreationTimestamp.Sub(c.created[i].CreationTimestamp.Time)
-		if job.Labels[events.LabelJob] == "before" && delay > 15*time.Second {
+		if job.Labels[keys.LabelJob] == "before" && delay > 15*time.Second {
 			return true
 		}
 	}
@@ -145,7 +145,7 @@ func TestWithoutTheSettingsNoRequestIsAboutJobs(t *testing.T) {
 	c := newJobCluster(t)
 	c.ConfigMaps["roll"].Data["config.yaml"] = "cooldownSeconds: 0"
 	c.runUntil(nil)
-	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	c.wantStatus(rollout.PhaseConverged, "", "", 0)
 	if slices.ContainsFunc(c.Calls, func(call string) bool { return strings.Contains(call, "job") }) {
 		t.Errorf("calls: %v", c.Calls)
 	}
@@ -165,7 +165,7 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 	for words, cause := range map[string]func(*jobCluster){
 		"the CronJob does not exist": func(c *jobCluster) { delete(c.cronJobs, "backup") },
 		"kubectl -n db annotate cronjob backup --overwrite etcdroll.dev/statefulset=etcd-b,etcd": func(c *jobCluster) {
-			c.cronJobs["backup"].Annotations[events.AnnotationStatefulSet] = "etcd-b"
+			c.cronJobs["backup"].Annotations[keys.AnnotationStatefulSet] = "etcd-b"
 		},
 		"cannot start: set jobs: true": func(c *jobCluster) { c.Fails["try job"] = always(refusal(`User "fn" cannot create resource "jobs"`)) },
 		"the policy says no":           func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
@@ -178,7 +178,7 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 			c.runUntil(func() bool { return c.observed().Blocked() })
 			writes, since := len(c.patches), c.Now
 			c.runUntil(func() bool { return c.Now.Sub(since) > time.Minute })
-			c.wantStatus(roll.PhaseBlocked, roll.ReasonJobRefused, words, len(c.jobs))
+			c.wantStatus(rollout.PhaseBlocked, rollout.ReasonJobRefused, words, len(c.jobs))
 			if len(c.patches) != writes || c.newPods > 0 {
 				t.Fatalf("%d more writes and %d restarts while blocked", len(c.patches)-writes, c.newPods)
 			}
@@ -198,7 +198,7 @@ func TestAFailedRehearsalBlocksAndIsTriedAgain(t *testing.T) {
 	c.runUntil(func() bool { return c.observed().Blocked() })
 	since := c.Now
 	c.runUntil(func() bool { return c.Now.Sub(since) > 4*time.Minute })
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "flag provided but not defined: -x", 0)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, "flag provided but not defined: -x", 0)
 	c.runUntil(nil)
 	summary := c.observed().Record.Last()
 	if story := strings.Join(c.story, ", "); story != "rehearsal, "+wholeRollout || len(summary.Stops) != 1 || summary.Jobs.Rehearsals != 3 {
@@ -214,7 +214,7 @@ func TestTheJobOfAnotherOwnerProvesNothingAndStays(t *testing.T) {
 	other.Name, other.UID = c.observed().Record.Jobs.Current.Name, "another"
 	c.jobs[other.Name] = other
 	c.runUntil(func() bool { return c.observed().Blocked() })
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonJobRefused, "already exists", 1)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonJobRefused, "already exists", 1)
 }
 
 func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
@@ -230,8 +230,8 @@ func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
 		t.Error("a stuck rehearsal would never end")
 	}
 	pod := after.Spec.Template
-	if after.Labels[events.LabelCronJob] != "check" || after.Annotations[events.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
-		pod.Labels[events.LabelJob] != "after-each" || pod.Annotations[events.AnnotationRevision] != observetest.NewRevision {
+	if after.Labels[keys.LabelCronJob] != "check" || after.Annotations[keys.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
+		pod.Labels[keys.LabelJob] != "after-each" || pod.Annotations[keys.AnnotationRevision] != fixture.NewRevision {
 		t.Errorf("Job %+v", after)
 	}
 }

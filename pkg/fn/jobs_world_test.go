@@ -18,7 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -50,10 +51,10 @@ type jobCluster struct {
 
 func newJobCluster(t *testing.T) *jobCluster {
 	c := &jobCluster{fakeCluster: newFakeCluster(3).withNewTemplate(), t: t, jobs: map[string]*batchv1.Job{}, cronJobs: map[string]*batchv1.CronJob{}}
-	c.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	c.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	c.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{"config.yaml": allJobs}}
 	for _, name := range []string{"backup", "check"} {
-		cronJob := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{events.AnnotationStatefulSet: "other, etcd"}}}
+		cronJob := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{keys.AnnotationStatefulSet: "other, etcd"}}}
 		cronJob.Spec.JobTemplate.Spec.Template.Spec.Containers = []corev1.Container{{Name: name}}
 		c.cronJobs[name] = cronJob
 	}
@@ -136,7 +137,7 @@ func (c *jobCluster) CreateJob(ctx context.Context, job *batchv1.Job) error {
 	}
 	job = job.DeepCopy()
 	job.UID, job.CreationTimestamp = types.UID("uid-"+job.Name), metav1.NewTime(c.Now)
-	line := strings.TrimSpace(job.Labels[events.LabelJob] + " " + job.Spec.Template.Annotations[events.AnnotationPod])
+	line := strings.TrimSpace(job.Labels[keys.LabelJob] + " " + job.Spec.Template.Annotations[keys.AnnotationPod])
 	if line == c.failing {
 		c.failing, c.failed = "", job.UID
 	}
@@ -162,7 +163,7 @@ func (c *jobCluster) runControllers() {
 	c.Now = c.Now.Add(tick)
 	for _, job := range c.jobs {
 		takes := 2 * tick
-		if job.Labels[events.LabelJob] == "before" {
+		if job.Labels[keys.LabelJob] == "before" {
 			takes += c.beforeTakes
 		}
 		if len(job.Status.Conditions) == 0 && c.Now.Sub(job.CreationTimestamp.Time) >= takes {
@@ -176,7 +177,7 @@ func (c *jobCluster) runControllers() {
 	status := &c.StatefulSet.Status
 	status.ObservedGeneration = c.StatefulSet.Generation
 	for i := partition(c.StatefulSet); i < len(c.Pods); i++ {
-		if name := fmt.Sprintf("etcd-%d", i); c.Pods[name].Labels[events.PodRevisionLabel] != status.UpdateRevision {
+		if name := fmt.Sprintf("etcd-%d", i); c.Pods[name].Labels[keys.PodRevisionLabel] != status.UpdateRevision {
 			c.newPods++
 			c.Pods[name], c.story = newPod(name, status.UpdateRevision), append(c.story, "restart "+name)
 			c.Pods[name].UID += types.UID(fmt.Sprint("-", c.newPods))
@@ -232,7 +233,7 @@ func (c *jobCluster) runUntilJob(line string) {
 	c.runUntil(func() bool { return slices.Contains(c.story, line) })
 }
 
-func (c *jobCluster) wantStatus(phase roll.Phase, reason roll.Reason, words string, jobs int) {
+func (c *jobCluster) wantStatus(phase rollout.Phase, reason rollout.Reason, words string, jobs int) {
 	c.t.Helper()
 	if s := c.observed().Status; s.Phase != phase || s.Reason != reason || !strings.Contains(s.Message, words) || len(c.jobs) != jobs {
 		c.t.Fatalf("status %+v with %d Jobs after %q; want %s, %s, %q and %d", s, len(c.jobs), c.story, phase, reason, words, jobs)

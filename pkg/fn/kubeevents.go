@@ -16,10 +16,11 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -47,11 +48,11 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	add := func(reason, action string, isWarning bool) {
 		texts = append(texts, kubeEventText{reason, action, decision.Message, isWarning})
 	}
-	if decision.Reason == roll.ReasonLeaderMoveFailed && decision.Effect.Kind == roll.MoveLeader {
+	if decision.Reason == rollout.ReasonLeaderMoveFailed && decision.Effect.Kind == roll.MoveLeader {
 		add("LeaderMovedBack", "MoveLeader", warning)
 	}
 	if restarts := decision.Write.Record.UnguardedSince(v.Observation.Record); len(restarts) > 0 {
-		pods := lookup.Map(restarts, func(r roll.UnguardedRestart) string { return v.Observation.Set.PodName(r.Index) })
+		pods := lookup.Map(restarts, func(r rollout.UnguardedRestart) string { return v.Observation.Set.PodName(r.Index) })
 		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
 		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
 	}
@@ -61,35 +62,35 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if text, isNew := newRemarks(v.Observation.Record, decision.Write.Record); isNew {
 		texts = append(texts, text)
 	}
-	if status := decision.Write.Status; v.endedHalt() && status.Reason == roll.ReasonResumed {
+	if status := decision.Write.Status; v.endedHalt() && status.Reason == rollout.ReasonResumed {
 		texts = append(texts, kubeEventText{"Resumed", "Resume", status.Message, normal})
 	}
 	if v.Observation.ResumesDoubt() {
 		texts = append(texts, kubeEventText{"Resumed", "Resume", "etcdroll forgets what it has seen against a drain", normal})
 	}
-	if decision.Reason == roll.ReasonRecordLost && decision.Outcome == roll.Stepped {
-		add(string(roll.ReasonRecordLost), "Observe", warning)
+	if decision.Reason == rollout.ReasonRecordLost && decision.Outcome == roll.Stepped {
+		add(string(rollout.ReasonRecordLost), "Observe", warning)
 	}
 	texts = append(texts, v.waitEvents()...)
 	if loop := decision.NewLoop; loop != nil {
-		texts = append(texts, kubeEventText{string(roll.ReasonWriteUndone), "Observe", loop.String(), warning})
+		texts = append(texts, kubeEventText{string(rollout.ReasonWriteUndone), "Observe", loop.String(), warning})
 	}
-	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
+	deletesBrokenPod := decision.Step == rollout.StepRecover || decision.Step == rollout.StepDelete && decision.Reason == rollout.ReasonRecovered
 	switch {
 	case decision.InLoop:
 	case deletesBrokenPod:
 		add("Recovered", "Delete", warning)
-	case decision.Reason == roll.ReasonReplacing && decision.Outcome == roll.Stepped:
+	case decision.Reason == rollout.ReasonReplacing && decision.Outcome == roll.Stepped:
 		texts = append(texts, kubeEventText{"Replacing", "Replace", decision.Write.Status.Message, normal})
-	case decision.Step == roll.StepReplace:
+	case decision.Step == rollout.StepReplace:
 		add("Replacing", "Replace", normal)
-	case decision.Step == roll.StepSetCurrentRevision:
+	case decision.Step == rollout.StepSetCurrentRevision:
 		add("CurrentRevisionSet", "SetCurrentRevision", normal)
-	case decision.Step == roll.StepCreateJob:
+	case decision.Step == rollout.StepCreateJob:
 		add(string(decision.Reason), "CreateJob", normal)
-	case decision.Step == roll.StepEvict:
+	case decision.Step == rollout.StepEvict:
 		add("Evicting", "Evict", lastcheck.EvictsBlindly(decision))
-	case decision.Step == roll.StepLock:
+	case decision.Step == rollout.StepLock:
 		add("Relocked", "Lock", !v.isRoutineLock())
 	}
 	switch decision.Outcome {
@@ -118,8 +119,8 @@ func (v *Reconciliation) onlyNotesADrain() bool {
 // isRoutineLock is true after each replaced pod, for a new StatefulSet, and after scaling.
 func (v *Reconciliation) isRoutineLock() bool {
 	d, o := v.Decision, v.Observation
-	followsScaling := o.Set.Replicas == 0 || d.Reason == roll.ReasonFoundUnlocked && d.Write.Record.OutgrewLock(o.Set)
-	return d.Reason == roll.ReasonRelocked || !o.HasFormed() || followsScaling
+	followsScaling := o.Set.Replicas == 0 || d.Reason == rollout.ReasonFoundUnlocked && d.Write.Record.OutgrewLock(o.Set)
+	return d.Reason == rollout.ReasonRelocked || !o.HasFormed() || followsScaling
 }
 
 // hasGatheredQuorum is true only for the write that ends the rollout. The history keeps its entry for later ones.
@@ -129,7 +130,7 @@ func (v *Reconciliation) hasGatheredQuorum() bool {
 }
 
 // newlySkipped says why a rehearsal or its trial was skipped, each once for each rollout.
-func newlySkipped(before, after roll.Record) string {
+func newlySkipped(before, after rollout.Record) string {
 	isNew := func(was, is string) bool { return is != "" && (was == "" || before.Target != after.Target) }
 	switch {
 	case isNew(before.Jobs.Skipped, after.Jobs.Skipped):
@@ -141,7 +142,7 @@ func newlySkipped(before, after roll.Record) string {
 }
 
 // newRemarks has the warnings and notes about a template, once for each rollout.
-func newRemarks(before, after roll.Record) (text kubeEventText, isNew bool) {
+func newRemarks(before, after rollout.Record) (text kubeEventText, isNew bool) {
 	isSameRollout := before.UID == after.UID && before.Target == after.Target && before.FirstSeq == after.FirstSeq
 	remarks := after.Remarks
 	text = kubeEventText{reason: "TemplateNote", action: "Observe", note: strings.Join(slices.Concat(remarks.Warnings, remarks.Notes), "; ")}
@@ -170,7 +171,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 			Name:      v.eventName(text.reason, at),
 		},
 		EventTime:           metav1.NewMicroTime(at),
-		ReportingController: events.ReportingController,
+		ReportingController: keys.ReportingController,
 		ReportingInstance:   instance,
 		Action:              text.action,
 		Reason:              text.reason,
@@ -211,7 +212,7 @@ func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, inte
 		list = append(list, e)
 	}
 	if o := result.Observation; o != nil && o.Object != nil && ownership.LostLabel(o.Object) {
-		note := "the label " + events.LabelManaged + " is gone, so etcdroll no longer guards this StatefulSet. Put it into the manifest, " +
+		note := "the label " + keys.LabelManaged + " is gone, so etcdroll no longer guards this StatefulSet. Put it into the manifest, " +
 			"and run: kubectl etcdroll adopt " + o.Target.Name + " -n " + o.Target.Namespace
 		e := result.kubeEvent(kubeEventText{reason: "LabelLost", action: "Observe", note: note, warning: true}, at, h.Instance)
 		e.Name = result.eventName(e.Reason, at.Truncate(time.Minute)) // several events may be under way

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +21,7 @@ func (v *Reconciliation) progressEvents() (texts []kubeEventText) {
 		after = *ended
 	}
 	if !before.Started.Equal(after.Started) {
-		before = roll.Summary{}
+		before = rollout.Summary{}
 	}
 	for _, i := range slices.Sorted(maps.Keys(after.Pods)) {
 		name, was, is := o.Set.PodName(i), before.Pods[i], after.Pods[i]
@@ -42,7 +43,7 @@ func (v *Reconciliation) progressEvents() (texts []kubeEventText) {
 	if after.Jobs.Before.After(before.Jobs.Before) {
 		texts = append(texts, kubeEventText{"HookPassed", "Observe", "hooks.before passed", normal})
 	}
-	if record.LeaderMoves > before.LeaderMoves && v.Decision.Reason != roll.ReasonLeaderMoveFailed {
+	if record.LeaderMoves > before.LeaderMoves && v.Decision.Reason != rollout.ReasonLeaderMoveFailed {
 		texts = append(texts, kubeEventText{"LeaderMoved", "MoveLeader", v.lastMove(after.Elections), normal})
 	}
 	if record.UnplannedElections > before.UnplannedElections && o.HasFormed() {
@@ -51,7 +52,7 @@ func (v *Reconciliation) progressEvents() (texts []kubeEventText) {
 	return texts
 }
 
-func (v *Reconciliation) lastMove(elections []roll.Election) string {
+func (v *Reconciliation) lastMove(elections []rollout.Election) string {
 	if n := len(elections); n > 0 {
 		if move, set := elections[n-1], v.Observation.Set; min(move.From, move.To) >= 0 {
 			return "leadership moved from " + set.PodName(move.From) + " to " + set.PodName(move.To)
@@ -69,19 +70,19 @@ func (v *Reconciliation) whoLeads() string {
 
 // waitEvents tells the beginning and the end of a pause, and of a wait for a window, an approval or another rollout.
 func (v *Reconciliation) waitEvents() []kubeEventText {
-	waits := func(s roll.Status) bool { return s.Phase == roll.PhasePaused || s.Phase == roll.PhasePending }
+	waits := func(s rollout.Status) bool { return s.Phase == rollout.PhasePaused || s.Phase == rollout.PhasePending }
 	before, after := v.Observation.Status, v.Decision.Write.Status
 	switch {
 	case waits(after) && after.Reason != before.Reason:
 		return []kubeEventText{{string(after.Reason), "Wait", after.Message, normal}}
-	case waits(before) && after.Phase == roll.PhaseRolling:
+	case waits(before) && after.Phase == rollout.PhaseRolling:
 		return []kubeEventText{{"Resumed", "Resume", "the rollout continues", normal}}
 	}
 	return nil
 }
 
 // endedRollout is nil unless this write adds a finished rollout to the history.
-func (v *Reconciliation) endedRollout() *roll.Summary {
+func (v *Reconciliation) endedRollout() *rollout.Summary {
 	record := v.Decision.Write.Record
 	ends := v.Decision.Outcome == roll.Converged && !v.Observation.Record.Done
 	if last := record.Last(); ends && last != nil && last.Started.Equal(record.Started) {

@@ -9,16 +9,16 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 func TestTheEventsTellARolloutInOrder(t *testing.T) {
 	c := newJobCluster(t)
-	c.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+	c.StatefulSet.Annotations[keys.AnnotationPaused] = "true"
 	c.runUntil(nil)
-	delete(c.StatefulSet.Annotations, events.AnnotationPaused)
+	delete(c.StatefulSet.Annotations, keys.AnnotationPaused)
 	c.ConfigMaps["roll"].Data["config.yaml"] += `windows: [{days: [Sat], from: "01:00", to: "05:00"}]`
 	c.runUntil(nil)
 	c.Now = c.observed().Record.WaitsUntil
@@ -100,7 +100,7 @@ func TestAHookWithoutItsImageIsNamedAtOnceAndGoesOnWhenItComes(t *testing.T) {
 	h.Observer.API = missingImage{c}
 	sendEvent(t, h, divergedEvent())
 	sendEvent(t, h, divergedEvent())
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonHookStuck, "backup:v9: not found", 1)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonHookStuck, "backup:v9: not found", 1)
 	c.runUntil(nil)
-	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	c.wantStatus(rollout.PhaseConverged, "", "", 0)
 }

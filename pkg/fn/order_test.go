@@ -9,10 +9,11 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 // presentState is what a trigger with an up-to-date cache puts into its event.
@@ -38,7 +39,7 @@ func sendAndFollow(t *testing.T, c *fakeCluster, e event.Event) {
 func wantMayReplace(t *testing.T, c *fakeCluster, want int, when string) {
 	t.Helper()
 	if got := partition(c.StatefulSet); got != want {
-		t.Fatalf("%s, the partition is %d, want %d: %s", when, got, want, c.Annotation(t, events.AnnotationMessage))
+		t.Fatalf("%s, the partition is %d, want %d: %s", when, got, want, c.Annotation(t, keys.AnnotationMessage))
 	}
 }
 
@@ -47,7 +48,7 @@ func TestAnEventAboutAnOlderStateLiftsNoHoldAndStartsNoRollout(t *testing.T) {
 	for name, makeOld := range map[string]func(*events.Diverged){
 		"of a deleted namesake":   func(d *events.Diverged) { d.UID = "uid-before" },
 		"of an earlier spec":      func(d *events.Diverged) { d.Generation-- },
-		"of the previous rollout": func(d *events.Diverged) { d.TargetRevision = observetest.OldRevision },
+		"of the previous rollout": func(d *events.Diverged) { d.TargetRevision = fixture.OldRevision },
 		"from before a write":     func(d *events.Diverged) { d.Seq-- },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +66,7 @@ func TestAnEventAboutAnOlderStateLiftsNoHoldAndStartsNoRollout(t *testing.T) {
 
 			sendAndFollow(t, cluster, events.NewHeld(target, presentState(cluster, events.Hold{WaitsFor: "staging/etcd"}), noon))
 			sendOldEventTwice()
-			if reason := cluster.Annotation(t, events.AnnotationReason); reason != "WaitingForWave" || len(cluster.patches) != 2 {
+			if reason := cluster.Annotation(t, keys.AnnotationReason); reason != "WaitingForWave" || len(cluster.patches) != 2 {
 				t.Fatalf("the reason is %s after %d writes", reason, len(cluster.patches))
 			}
 
@@ -78,7 +79,7 @@ func TestAnEventAboutAnOlderStateLiftsNoHoldAndStartsNoRollout(t *testing.T) {
 }
 
 func TestAnEventAboutAnOlderStateStillLocksAndAsksForAnEviction(t *testing.T) {
-	old := events.Diverged{UID: string(observetest.SetUID), Generation: 1, TargetRevision: observetest.OldRevision}
+	old := events.Diverged{UID: string(fixture.SetUID), Generation: 1, TargetRevision: fixture.OldRevision}
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
 	sendAndFollow(t, cluster, events.NewDiverged(target, old, noon))
@@ -124,12 +125,12 @@ func TestWhatAnEventLeavesOutDoesNotMakeItOutdated(t *testing.T) {
 // Cases KN-04 and SS-29 in test/cases.
 func TestAResumedRolloutWaitsForItsTurn(t *testing.T) {
 	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
-	cluster.StatefulSet.Annotations[events.AnnotationRollout] =
+	cluster.StatefulSet.Annotations[keys.AnnotationRollout] =
 		`{"uid":"uid-set","seq":7,"target":"etcd-b","pods":{"2":{"began":"2026-11-30T10:00:00Z"}}}`
 	beforeTheResume := events.NewDiverged(target, presentState(cluster, events.Hold{}), noon)
 	sendAndFollow(t, cluster, events.NewResume(target, presentHalt, noon))
 	sendAndFollow(t, cluster, beforeTheResume)
-	if id := cluster.Annotation(t, events.AnnotationHaltID); id != "" {
+	if id := cluster.Annotation(t, keys.AnnotationHaltID); id != "" {
 		t.Fatalf("the rollout is still halted: %s", id)
 	}
 	wantMayReplace(t, cluster, mayReplaceNone, "after the resume")
@@ -151,7 +152,7 @@ func (c losesAnswers) PatchSet(ctx context.Context, namespace, name string, p pa
 func TestARequestEndsAfterAWriteWithAnUnknownResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
-		cluster.StatefulSet.Annotations[events.AnnotationResume] = presentHalt
+		cluster.StatefulSet.Annotations[keys.AnnotationResume] = presentHalt
 		h := newHandler(cluster)
 		h.Actor.API, h.MaxWait = losesAnswers{cluster}, 5*time.Second
 		if got := sendEvent(t, h, divergedEvent()); got.status != http.StatusAccepted || len(cluster.patches) != 1 {

@@ -19,10 +19,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // patchBody decodes the JSON of a merge patch.
@@ -50,7 +50,7 @@ func TestPatchFailsIfTheStatefulSetHasChanged(t *testing.T) {
 	}
 	m := patchBody(t, p)
 	meta := m["metadata"].(map[string]any)
-	if meta["resourceVersion"] != "10" || meta["uid"] != string(observetest.SetUID) {
+	if meta["resourceVersion"] != "10" || meta["uid"] != string(fixture.SetUID) {
 		t.Errorf("resourceVersion %v, uid %v", meta["resourceVersion"], meta["uid"])
 	}
 	want := map[string]any{"updateStrategy": map[string]any{"rollingUpdate": map[string]any{"partition": 2.0}}}
@@ -59,17 +59,17 @@ func TestPatchFailsIfTheStatefulSetHasChanged(t *testing.T) {
 	}
 	annotations := meta["annotations"].(map[string]any)
 	// A new rollout begins, so the results of the last one must be removed.
-	for _, key := range []string{events.AnnotationConverged, events.AnnotationConvergedRevision, events.AnnotationHaltID, events.AnnotationHaltedRevision} {
+	for _, key := range []string{keys.AnnotationConverged, keys.AnnotationConvergedRevision, keys.AnnotationHaltID, keys.AnnotationHaltedRevision} {
 		if value, has := annotations[key]; !has || value != nil {
 			t.Errorf("%s is not removed: %v", key, value)
 		}
 	}
 	for key := range annotations {
-		if !strings.HasPrefix(key, events.Prefix) {
+		if !strings.HasPrefix(key, keys.Prefix) {
 			t.Errorf("annotation %s is not ours", key)
 		}
 	}
-	if _, has := annotations[events.AnnotationResume]; has {
+	if _, has := annotations[keys.AnnotationResume]; has {
 		t.Error("the user's resume annotation was changed, but there was nothing to resume")
 	}
 }
@@ -78,7 +78,7 @@ func TestPatchFailsIfTheStatefulSetHasChanged(t *testing.T) {
 // takes the next step all the same. The write of this step replaces the history.
 func TestADamagedHistoryIsReplacedByTheNextStep(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.StatefulSet.Annotations[events.AnnotationHistory] = `[{"started":"Saturday"}]`
+	cluster.StatefulSet.Annotations[keys.AnnotationHistory] = `[{"started":"Saturday"}]`
 	h := newHandler(cluster)
 	var log bytes.Buffer
 	h.Observer.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -86,10 +86,10 @@ func TestADamagedHistoryIsReplacedByTheNextStep(t *testing.T) {
 	if len(cluster.patches) != 1 || partition(cluster.StatefulSet) != mayReplaceEtcd2 {
 		t.Errorf("%d writes, partition %d", len(cluster.patches), partition(cluster.StatefulSet))
 	}
-	if value, has := cluster.StatefulSet.Annotations[events.AnnotationHistory]; has {
+	if value, has := cluster.StatefulSet.Annotations[keys.AnnotationHistory]; has {
 		t.Errorf("the history is still %s", value)
 	}
-	if !strings.Contains(log.String(), events.AnnotationHistory) {
+	if !strings.Contains(log.String(), keys.AnnotationHistory) {
 		t.Errorf("the log does not say which annotation is damaged: %s", log.String())
 	}
 }
@@ -104,9 +104,9 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 		return metav1.ManagedFieldsEntry{Manager: manager, FieldsV1: metav1.NewFieldsV1(fields)}
 	}
 	set := newStatefulSet(3)
-	set.Annotations = map[string]string{"theirs": "kept", events.AnnotationPhase: "Rolling", events.AnnotationReason: "x"}
-	set.ManagedFields = []metav1.ManagedFieldsEntry{entry("kubectl", onlyPartition), entry(events.FieldManager, withAnnotation), entry(events.FieldManager, withOtherFields)}
-	p, err := patch.ForWrite(set, &roll.Write{GiveUpPartitionOwnership: true, Record: roll.Record{Seq: 4}, Status: roll.Status{Phase: roll.PhaseConverged}})
+	set.Annotations = map[string]string{"theirs": "kept", keys.AnnotationPhase: "Rolling", keys.AnnotationReason: "x"}
+	set.ManagedFields = []metav1.ManagedFieldsEntry{entry("kubectl", onlyPartition), entry(keys.FieldManager, withAnnotation), entry(keys.FieldManager, withOtherFields)}
+	p, err := patch.ForWrite(set, &rollout.Write{GiveUpPartitionOwnership: true, Record: rollout.Record{Seq: 4}, Status: rollout.Status{Phase: rollout.PhaseConverged}})
 	if err != nil || p.Type != types.MergePatchType {
 		t.Fatal(p.Type, err)
 	}
@@ -125,7 +125,7 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 	if diff := cmp.Diff(want, owned); diff != "" {
 		t.Error(diff)
 	}
-	if cluster.StatefulSet.Annotations["theirs"] != "kept" || cluster.StatefulSet.Annotations[events.AnnotationPhase] != "Converged" || cluster.StatefulSet.Annotations[events.AnnotationReason] != "" {
+	if cluster.StatefulSet.Annotations["theirs"] != "kept" || cluster.StatefulSet.Annotations[keys.AnnotationPhase] != "Converged" || cluster.StatefulSet.Annotations[keys.AnnotationReason] != "" {
 		t.Errorf("annotations %v", cluster.StatefulSet.Annotations)
 	}
 	// The StatefulSet has changed since etcdroll read it, so the patch is out of date.
@@ -136,12 +136,12 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 
 func TestResumeAnnotationIsRemovedAfterResuming(t *testing.T) {
 	set := newStatefulSet(3)
-	p, err := patch.ForWrite(set, &roll.Write{ClearResume: true})
+	p, err := patch.ForWrite(set, &rollout.Write{ClearResume: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	annotations := patchBody(t, p)["metadata"].(map[string]any)["annotations"].(map[string]any)
-	if value, has := annotations[events.AnnotationResume]; !has || value != nil { // null removes the annotation
+	if value, has := annotations[keys.AnnotationResume]; !has || value != nil { // null removes the annotation
 		t.Errorf("resume: %v", value)
 	}
 }
@@ -160,7 +160,7 @@ func TestMissingStatefulSetCountsAsAConflict(t *testing.T) {
 // The admission policy lets the function change exactly these annotations. An annotation that is
 // missing there would stop all rollouts.
 func TestTheAdmissionPolicyAllowsTheFunctionsAnnotations(t *testing.T) {
-	var everything roll.Write // with each switch on, also those that are added later
+	var everything rollout.Write // with each switch on, also those that are added later
 	for _, field := range reflect.ValueOf(&everything).Elem().Fields() {
 		if field.Kind() == reflect.Bool {
 			field.SetBool(true)

@@ -15,9 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -235,7 +235,7 @@ func TestWithMaxWaitTheRequestPollsUntilTheNextStep(t *testing.T) {
 		reads++
 		if reads == 3 { // Kubernetes replaces the pod
 			cluster.Mu.Lock()
-			p := newPod("etcd-2", observetest.NewRevision)
+			p := newPod("etcd-2", fixture.NewRevision)
 			p.UID = "uid-new"
 			cluster.Pods["etcd-2"] = p
 			cluster.StatefulSet.Status.ObservedGeneration = cluster.StatefulSet.Generation
@@ -278,7 +278,7 @@ func TestPollingEndsAtMaxWaitOrAtShutdown(t *testing.T) {
 func TestNoCallIsAnnouncedIfItWouldComeTooLate(t *testing.T) {
 	for name, cluster := range map[string]*fakeCluster{"deletion": withOnDelete(newFakeCluster(3).withNewTemplate()), "leader move": clusterWithLeaderMove()} {
 		h := newHandler(cluster)
-		paused := guard.DefaultLimits().CallWindow - 2*time.Second // the two seconds that are left are too short for the call
+		paused := snapshot.DefaultLimits().CallWindow - 2*time.Second // the two seconds that are left are too short for the call
 		h.Observer.Clock = func() time.Time { return time.Now().Add(-paused) }
 		sendEvent(t, h, divergedEvent(), preferReply)
 		if len(cluster.patches) != 0 || len(cluster.deletes) != 0 || len(cluster.Moves) != 0 {

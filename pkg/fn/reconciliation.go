@@ -9,6 +9,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -105,7 +106,7 @@ func (v *Reconciliation) stepped() events.Stepped {
 
 // leaderAndTerm returns the leader's member ID and the raft term; "" if unknown. They are
 // strings, because many JSON parsers round such large numbers.
-func leaderAndTerm(s guard.Snapshot) (leader, term string) {
+func leaderAndTerm(s snapshot.Snapshot) (leader, term string) {
 	if i := s.LeaderIndex(); i >= 0 {
 		leader = s.Member(i).ID.String()
 	}

@@ -3,7 +3,7 @@ package fn
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func withMovedData(t *testing.T) *jobCluster {
@@ -15,7 +15,7 @@ func withMovedData(t *testing.T) *jobCluster {
 
 func (c *jobCluster) wantRefusal(revision, despite string) {
 	c.t.Helper()
-	if a := c.StatefulSet.Annotations; a[events.AnnotationRefusedRevision] != revision || a[events.AnnotationRefusedDespite] != despite {
+	if a := c.StatefulSet.Annotations; a[keys.AnnotationRefusedRevision] != revision || a[keys.AnnotationRefusedDespite] != despite {
 		c.t.Fatalf("want the refusal of %q despite %q: %v", revision, despite, a)
 	}
 }
@@ -25,7 +25,7 @@ func TestARefusalNamesItsRevisionAndTheOverrideThatDidNotHelp(t *testing.T) {
 	revision := c.StatefulSet.Status.UpdateRevision
 	override := func(finding string) string {
 		text := "gate=ChangeSafe,finding=" + finding + ",revision=" + revision + ",until=2099-01-01T00:00:00Z,reason=tried"
-		c.StatefulSet.Annotations[events.AnnotationOverride] = text
+		c.StatefulSet.Annotations[keys.AnnotationOverride] = text
 		c.send(divergedEvent())
 		return text
 	}

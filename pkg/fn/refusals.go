@@ -6,7 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -18,7 +18,7 @@ import (
 func (h *Handler) followRefusal(ctx context.Context, observed *observe.Observation) bool {
 	before := observed.Object
 	present, _, err := h.Observer.API.GetStatefulSet(ctx, before.Namespace, before.Name)
-	if err != nil || present.Annotations[events.AnnotationEvictionRefused] == before.Annotations[events.AnnotationEvictionRefused] {
+	if err != nil || present.Annotations[keys.AnnotationEvictionRefused] == before.Annotations[keys.AnnotationEvictionRefused] {
 		return false
 	}
 	if !equality.Semantic.DeepEqual(withoutRefusal(present), withoutRefusal(before)) {
@@ -31,7 +31,7 @@ func (h *Handler) followRefusal(ctx context.Context, observed *observe.Observati
 // withoutRefusal also leaves out what the API server changes with each write.
 func withoutRefusal(set *appsv1.StatefulSet) *appsv1.StatefulSet {
 	set = set.DeepCopy()
-	delete(set.Annotations, events.AnnotationEvictionRefused)
+	delete(set.Annotations, keys.AnnotationEvictionRefused)
 	set.ResourceVersion, set.ManagedFields = "", nil
 	return set
 }

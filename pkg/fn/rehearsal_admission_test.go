@@ -7,7 +7,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestADroppedTrialGivesOneWarning(t *testing.T) {
@@ -35,7 +35,7 @@ func TestAPolicyThatRefusesOnlyTheJobForTheNewTemplateBlocks(t *testing.T) {
 		return apierrors.NewBadRequest(`admission webhook "validate.kyverno.svc" denied the request: no`)
 	}
 	c.runUntil(func() bool { return c.observed().Blocked() })
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "admits the old template and refuses the new one", 0)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, "admits the old template and refuses the new one", 0)
 	c.policy = nil
 	c.wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
 }

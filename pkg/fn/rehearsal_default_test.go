@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 const withoutJobs = "restart etcd-2, restart etcd-1, restart etcd-0"
@@ -27,7 +27,7 @@ func rehearsingByDefault(t *testing.T, setting string) *jobCluster {
 func (c *jobCluster) wantRollout(want string) {
 	c.t.Helper()
 	c.runUntil(nil)
-	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	c.wantStatus(rollout.PhaseConverged, "", "", 0)
 	if story := strings.Join(c.story, ", "); story != want {
 		c.t.Errorf("\n got %s\nwant %s", story, want)
 	}
@@ -71,7 +71,7 @@ func TestAMissingClaimFailsTheRehearsal(t *testing.T) {
 		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "backups"}}})
 	c.claimError = notFound("persistentvolumeclaims", "backups")
 	c.runUntil(func() bool { return c.observed().Blocked() })
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, `persistentvolumeclaim "backups" does not exist`, 0)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, `persistentvolumeclaim "backups" does not exist`, 0)
 	c.wantRefusal("", "")
 	c.claimError = nil
 	c.wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
@@ -110,5 +110,5 @@ func TestAMemberWhoseClaimIsBeingDeletedBlocksBeforeItsRehearsal(t *testing.T) {
 	c.claim = &corev1.PersistentVolumeClaim{}
 	c.claim.Name, c.claim.DeletionTimestamp = "data-etcd-2", &c.StatefulSet.CreationTimestamp
 	c.runUntil(func() bool { return c.observed().Blocked() })
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonClaimDeleted, "claim data-etcd-2 is being deleted", 0)
+	c.wantStatus(rollout.PhaseBlocked, rollout.ReasonClaimDeleted, "claim data-etcd-2 is being deleted", 0)
 }

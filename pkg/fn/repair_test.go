@@ -8,11 +8,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // repairingCluster may patch the status, and has a policy that lets etcdroll delete no Ready pod.
@@ -36,7 +36,7 @@ func TestARepairPatchesTheStatusAndThenDeletesThePod(t *testing.T) {
 	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
 	h := repairingHandler(cluster)
 	sendEvent(t, h, divergedEvent())
-	if cluster.patches[0].Subresource != "status" || cluster.StatefulSet.Status.CurrentRevision != observetest.NewRevision || len(cluster.deletes) > 0 {
+	if cluster.patches[0].Subresource != "status" || cluster.StatefulSet.Status.CurrentRevision != fixture.NewRevision || len(cluster.deletes) > 0 {
 		t.Fatalf("patches %s, deleted %v", cluster.patches, cluster.deletes)
 	}
 	sendEvent(t, h, divergedEvent())
@@ -48,7 +48,7 @@ func TestARepairPatchesTheStatusAndThenDeletesThePod(t *testing.T) {
 func TestAPolicyThatProtectsReadyPodsCountsAsAMissingRight(t *testing.T) {
 	cluster := withOnDelete(newFakeCluster(3).withNewTemplate())
 	sendEvent(t, repairingHandler(cluster), divergedEvent())
-	if reason := cluster.Annotation(t, events.AnnotationReason); reason != string(roll.ReasonDeleteNeeded) || len(cluster.deletes) > 0 {
+	if reason := cluster.Annotation(t, keys.AnnotationReason); reason != string(rollout.ReasonDeleteNeeded) || len(cluster.deletes) > 0 {
 		t.Errorf("reason %s, deleted %v", reason, cluster.deletes)
 	}
 }
@@ -71,7 +71,7 @@ func TestAPodOnASilentNodeIsToldFromOneThatFailsItsProbe(t *testing.T) {
 		pod := &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{
 			{Type: corev1.PodReady, Status: corev1.ConditionFalse}, {Type: corev1.ContainersReady, Status: containers},
 		}}}
-		if got := observe.Pod(pod, ""); got.NodeSilent != want || got.Trouble != guard.NoTrouble {
+		if got := observe.Pod(pod, ""); got.NodeSilent != want || got.Trouble != snapshot.NoTrouble {
 			t.Errorf("ContainersReady is %s: %+v", containers, got)
 		}
 	}

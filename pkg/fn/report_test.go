@@ -20,9 +20,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -66,7 +68,7 @@ func TestEachChangeGivesOneKubernetesEvent(t *testing.T) {
 // checkKubeEvent checks that the Kubernetes Event is about the StatefulSet and that the API server would accept it.
 func checkKubeEvent(t *testing.T, e *eventsv1.Event) {
 	t.Helper()
-	if e.Namespace != "db" || e.Regarding.Name != "etcd" || e.Regarding.UID != observetest.SetUID {
+	if e.Namespace != "db" || e.Regarding.Name != "etcd" || e.Regarding.UID != fixture.SetUID {
 		t.Errorf("the Event %s is not about the StatefulSet: %+v", e.Reason, e)
 	}
 	if e.EventTime.IsZero() || e.Action == "" || e.ReportingController == "" || e.ReportingInstance == "" ||
@@ -130,7 +132,7 @@ func TestResponseDoesNotWaitForKubernetesEvents(t *testing.T) {
 // A warning is needed only if the StatefulSet was unlocked after a rollout.
 func TestRelockingIsAWarningOnlyIfTheStatefulSetWasLockedBefore(t *testing.T) {
 	rolledBefore := unlockedCluster()
-	rolledBefore.StatefulSet.Annotations[events.AnnotationRollout] = `{"uid":"` + string(observetest.SetUID) + `","seq":4,"cluster":"7","done":true}` // a finished rollout
+	rolledBefore.StatefulSet.Annotations[keys.AnnotationRollout] = `{"uid":"` + string(fixture.SetUID) + `","seq":4,"cluster":"7","done":true}` // a finished rollout
 	for eventType, cluster := range map[string]*fakeCluster{"Normal": unlockedCluster(), "Warning": rolledBefore} {
 		sendEvent(t, newHandler(cluster), divergedEvent())
 		if len(cluster.kubeEvents) != 1 || cluster.kubeEvents[0].Reason != "Relocked" || cluster.kubeEvents[0].Type != eventType {
@@ -238,7 +240,7 @@ func TestHaltedEventHasHaltIDAndRemedy(t *testing.T) {
 	if err := json.Unmarshal(got.event.Data(), &h); err != nil {
 		t.Fatal(err)
 	}
-	if h.HaltID == "" || h.HaltID != cluster.Annotation(t, events.AnnotationHaltID) || h.Remedy == "" || h.Pod != "etcd-2" || h.Node != "node-7" || h.Seq != 1 {
+	if h.HaltID == "" || h.HaltID != cluster.Annotation(t, keys.AnnotationHaltID) || h.Remedy == "" || h.Pod != "etcd-2" || h.Node != "node-7" || h.Seq != 1 {
 		t.Errorf("%+v", h)
 	}
 }
@@ -267,9 +269,9 @@ func TestConvergedEventSumsUpTheRollout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decision.Write.Record.History = []roll.Summary{{
+	decision.Write.Record.History = []rollout.Summary{{
 		Started: noon, Ended: noon.Add(time.Minute), Steps: 8, LeaderMoves: 1, UnplannedElections: 2, WorstLag: 1 << 63, Attempts: map[int]int{0: 1, 2: 2},
-		Pods: map[int]roll.PodRecord{2: {Began: noon, Finished: noon.Add(9 * time.Second)}, 0: {Began: noon, Finished: noon.Add(4 * time.Second)}},
+		Pods: map[int]rollout.PodRecord{2: {Began: noon, Finished: noon.Add(9 * time.Second)}, 0: {Began: noon, Finished: noon.Add(4 * time.Second)}},
 	}}
 	v := &Reconciliation{Observation: observed, Decision: decision, Execution: Execution{Result: Written}}
 	c := v.converged()
@@ -282,7 +284,7 @@ func TestConvergedEventSumsUpTheRollout(t *testing.T) {
 // An annotation with a line break must not make a second line.
 func TestEachRequestGivesOneLogLine(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll\n{\"evil\":1}"
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "roll\n{\"evil\":1}"
 	log := logOf(t, cluster, slog.LevelInfo)
 	if n := strings.Count(log, "\n"); n != 1 {
 		t.Fatalf("%d lines: %s", n, log)
@@ -323,8 +325,8 @@ func TestErrorsAreLoggedWithLevelError(t *testing.T) {
 
 func TestPasswordsAreNotLogged(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root"), "password": []byte("s3cr3t-value")})
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	cluster.Secrets["user"] = fixture.OwnSecret(map[string][]byte{"username": []byte("root"), "password": []byte("s3cr3t-value")})
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "auth: {secretName: user}"}}
 	if log := logOf(t, cluster, slog.LevelDebug); log == "" || strings.Contains(log, "s3cr3t-value") {
 		t.Errorf("log %s", log)

@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +21,7 @@ const (
 
 // endedHalt reports whether the accepted write has let a halted rollout continue.
 func (v *Reconciliation) endedHalt() bool {
-	return v.hasWritten() && v.Observation.Halted() && v.Decision.Write.Status.Phase != roll.PhaseHalted
+	return v.hasWritten() && v.Observation.Halted() && v.Decision.Write.Status.Phase != rollout.PhaseHalted
 }
 
 // resumesDoubt reports whether a resume with this ID is about what holds a drain, and not about a halt.
@@ -42,7 +43,7 @@ func (v *Reconciliation) resumeAnswer(haltID string) string {
 			"To list the names, run: kubectl etcdroll status -n %s", set, o.Target.Namespace)
 	case !o.Set.Managed:
 		return fmt.Sprintf(notResumed+"etcdroll does not manage %s, because it lacks the label %s=true. Check the name. "+
-			"To let etcdroll manage it, %s", set, events.LabelManaged, run("adopt"))
+			"To let etcdroll manage it, %s", set, keys.LabelManaged, run("adopt"))
 	case o.Set.Deleting:
 		return notResumed + "StatefulSet " + set + " is being deleted"
 	case v.resumesDoubt(haltID):
@@ -55,7 +56,7 @@ func (v *Reconciliation) resumeAnswer(haltID string) string {
 		return fmt.Sprintf(resumed+"halt %s of %s is over, and the rollout continues once it has its turn and all gates pass. To follow it, %s", haltID, set, run("status"))
 	case o.Halted():
 		return fmt.Sprintf(notResumed+"%s is halted, but not with the ID %s. The ID is mistyped, or the rollout has halted again. "+
-			"Repair the cause, then send the ID in the annotation %s. To see the cause, %s", set, haltID, events.AnnotationHaltID, run("status"))
+			"Repair the cause, then send the ID in the annotation %s. To see the cause, %s", set, haltID, keys.AnnotationHaltID, run("status"))
 	case o.Paused:
 		return fmt.Sprintf(notResumed+"%s is paused, not halted, and an event ends no pause. To end it, %s", set, run("resume"))
 	}
@@ -71,7 +72,7 @@ const ignoredResumeEvery = 10 * time.Second
 // broker. It returns nil if the event was something else, will be retried, or names a StatefulSet that is not ours.
 func (v *Reconciliation) ignoredResumeEvent(intent roll.Intent, at time.Time, instance string) *eventsv1.Event {
 	if intent.Kind != roll.Resume || v.Err != nil || v.Observation == nil || v.endedHalt() || v.mustResumeLater(intent) ||
-		v.resumesDoubt(intent.HaltID) || v.Decision.Reason == roll.ReasonNotManaged {
+		v.resumesDoubt(intent.HaltID) || v.Decision.Reason == rollout.ReasonNotManaged {
 		return nil
 	}
 	text := kubeEventText{reason: "ResumeIgnored", action: "Resume", note: v.resumeAnswer(intent.HaltID), warning: true}

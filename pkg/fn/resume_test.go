@@ -8,8 +8,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -17,8 +18,8 @@ const presentHalt = "halt-7"
 
 func haltedCluster(c *fakeCluster) *fakeCluster {
 	annotations := c.StatefulSet.Annotations
-	annotations[events.AnnotationPhase], annotations[events.AnnotationHaltID] = string(roll.PhaseHalted), presentHalt
-	annotations[events.AnnotationHaltedRevision] = c.StatefulSet.Status.UpdateRevision
+	annotations[keys.AnnotationPhase], annotations[keys.AnnotationHaltID] = string(rollout.PhaseHalted), presentHalt
+	annotations[keys.AnnotationHaltedRevision] = c.StatefulSet.Status.UpdateRevision
 	return c
 }
 
@@ -32,7 +33,7 @@ type resumeCase struct {
 }
 
 func resumeCases() map[string]resumeCase {
-	pause := func(_ *testing.T, c *fakeCluster) { c.StatefulSet.Annotations[events.AnnotationPaused] = "true" }
+	pause := func(_ *testing.T, c *fakeCluster) { c.StatefulSet.Annotations[keys.AnnotationPaused] = "true" }
 	resume := func(t *testing.T, c *fakeCluster) {
 		sendEvent(t, newHandler(c), events.NewResume(target, presentHalt, noon))
 		c.patches, c.kubeEvents = nil, nil
@@ -116,7 +117,7 @@ func TestABrokerGetsNoTextFromAFunctionWithASink(t *testing.T) {
 
 func TestTheAnswerToAResumeDoesNotGiveAwayTheHalt(t *testing.T) {
 	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
-	cluster.StatefulSet.Annotations[events.AnnotationMessage] = "the cause in detail"
+	cluster.StatefulSet.Annotations[keys.AnnotationMessage] = "the cause in detail"
 	got := sendEvent(t, newHandler(cluster), events.NewResume(target, "halt-6", noon), withToken(resumerToken))
 	if strings.Contains(got.text, presentHalt) || strings.Contains(got.text, "in detail") {
 		t.Error(got.text)

@@ -14,7 +14,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -30,7 +30,7 @@ func postToHalted(send func(url string)) (haltEnded bool) {
 	defer function.Close()
 	send(function.URL)
 	function.Close() // waits for the handler
-	return cluster.StatefulSet.Annotations[events.AnnotationHaltID] == ""
+	return cluster.StatefulSet.Annotations[keys.AnnotationHaltID] == ""
 }
 
 // post sends a request as the resumer. complete adds the headers and the body.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -88,9 +89,9 @@ func TestOnlyTheTriggerAndTheResumerResumeAHalt(t *testing.T) {
 	for token, resumes := range map[string]bool{"": false, strangerToken: false, resumerToken: true, triggerToken: true} {
 		cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
 		sendEvent(t, newHandler(cluster), divergedEvent()) // halts because of the broken pod
-		haltID := cluster.Annotation(t, events.AnnotationHaltID)
+		haltID := cluster.Annotation(t, keys.AnnotationHaltID)
 		sendEvent(t, newHandler(cluster), events.NewResume(target, haltID, noon.Add(time.Second)), withToken(token))
-		if got := cluster.Annotation(t, events.AnnotationHaltID) != haltID; got != resumes {
+		if got := cluster.Annotation(t, keys.AnnotationHaltID) != haltID; got != resumes {
 			t.Errorf("%q: resumed is %t, want %t", token, got, resumes)
 		}
 	}
@@ -109,7 +110,7 @@ func TestAResumerStartsNoRollout(t *testing.T) {
 // A pod is broken, so the first event that etcdroll handles halts the rollout.
 func TestEventOfAnUnknownSenderIsNotHandled(t *testing.T) {
 	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
-	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply, withToken(strangerToken)); got.event != nil || cluster.Annotation(t, events.AnnotationHaltID) != "" {
+	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply, withToken(strangerToken)); got.event != nil || cluster.Annotation(t, keys.AnnotationHaltID) != "" {
 		t.Errorf("the stranger received %v", got.event)
 	}
 	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply); got.eventType() != events.TypeHalted {
@@ -135,11 +136,11 @@ func TestAnnotationShowsThatAuthenticationIsOff(t *testing.T) {
 	cluster := newFakeCluster(3)
 	for _, step := range []string{"first event, which marks the StatefulSet as converged", "later event, with nothing else to do"} {
 		sendEvent(t, unauthenticatedHandler(cluster), divergedEvent())
-		if got := cluster.Annotation(t, events.AnnotationAuthentication); got != events.AuthenticationNone {
+		if got := cluster.Annotation(t, keys.AnnotationAuthentication); got != keys.AuthenticationNone {
 			t.Errorf("%s: without authentication the annotation is %q", step, got)
 		}
 		sendEvent(t, newHandler(cluster), divergedEvent())
-		if _, has := cluster.StatefulSet.Annotations[events.AnnotationAuthentication]; has {
+		if _, has := cluster.StatefulSet.Annotations[keys.AnnotationAuthentication]; has {
 			t.Errorf("%s: with authentication the annotation must be removed", step)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestOnlyARolloutThatPutsTheQuorumOnOneNodeEndsWithAWarning(t *testing.T) {
@@ -27,7 +27,7 @@ func TestOnlyARolloutThatPutsTheQuorumOnOneNodeEndsWithAWarning(t *testing.T) {
 			schedule := func() bool {
 				for i := range 3 {
 					pod, nodes := cluster.Pods[fmt.Sprint("etcd-", i)], c.before
-					if pod.Labels[events.PodRevisionLabel] == cluster.StatefulSet.Status.UpdateRevision {
+					if pod.Labels[keys.PodRevisionLabel] == cluster.StatefulSet.Status.UpdateRevision {
 						nodes = c.after
 					}
 					pod.Spec.NodeName = "node-" + nodes[i:i+1]
@@ -35,7 +35,7 @@ func TestOnlyARolloutThatPutsTheQuorumOnOneNodeEndsWithAWarning(t *testing.T) {
 				return cluster.observed().Converged()
 			}
 			cluster.runUntil(schedule)
-			cluster.StatefulSet.Annotations[events.AnnotationRelease] = "v2" // converges again, with the same pods
+			cluster.StatefulSet.Annotations[keys.AnnotationRelease] = "v2" // converges again, with the same pods
 			cluster.runUntil(nil)
 
 			warnings := 0

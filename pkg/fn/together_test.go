@@ -13,10 +13,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // slowMembers answers only after the read of a member without peers has timed out.
@@ -34,8 +35,8 @@ func (m slowMembers) Probe(ctx context.Context, endpoints []etcd.Endpoint, who e
 func newWorldWithSickMember(t *testing.T, replicas int, broker bool) *blindWorld {
 	t.Helper()
 	w := newBlindWorldOf(t, replicas, broker)
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return slowMembers{w.fakeCluster} }
-	w.Members[replicas-1].Read = guard.No
+	w.handler.Observer.NewEtcdAPI = func(snapshot.Limits) members.API { return slowMembers{w.fakeCluster} }
+	w.Members[replicas-1].Read = snapshot.No
 	return w
 }
 
@@ -82,7 +83,7 @@ func TestOfEvictionsThatAreCheckedTogetherOnlyOnePasses(t *testing.T) {
 	for _, broker := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorldWithSickMember(t, 5, broker)
-			w.Members[4].Read = guard.Yes
+			w.Members[4].Read = snapshot.Yes
 			allowed := make([]bool, 4)
 			var drains sync.WaitGroup
 			for i := range allowed {
@@ -104,7 +105,7 @@ func TestADecisionOutlastsARefusalButNoOtherChange(t *testing.T) {
 		checks int
 	}{
 		"only a refusal": {func(*appsv1.StatefulSet) {}, 1},
-		"and a pause":    {func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }, 2},
+		"and a pause":    {func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }, 2},
 		"and the status": {func(set *appsv1.StatefulSet) { set.Status.ReadyReplicas-- }, 2},
 		"and the spec":   {func(set *appsv1.StatefulSet) { set.Spec.MinReadySeconds++ }, 2},
 	} {
@@ -115,7 +116,7 @@ func TestADecisionOutlastsARefusalButNoOtherChange(t *testing.T) {
 			before := cluster.Probes
 			cluster.changeBefore("patch statefulset", sync.OnceFunc(func() {
 				cluster.StatefulSet = cluster.StatefulSet.DeepCopy()
-				cluster.StatefulSet.Annotations[events.AnnotationEvictionRefused] = "another: etcd-2 cannot be evicted yet"
+				cluster.StatefulSet.Annotations[keys.AnnotationEvictionRefused] = "another: etcd-2 cannot be evicted yet"
 				c.change(cluster.StatefulSet)
 				cluster.Touch()
 			}))

@@ -9,8 +9,10 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -82,7 +84,7 @@ func TestOneRequestLocksAndResumes(t *testing.T) {
 	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
 	got := sendEvent(t, newHandler(cluster), events.NewResume(target, presentHalt, noon))
 	partition := *cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition
-	if got.status != http.StatusAccepted || partition != 3 || cluster.Annotation(t, events.AnnotationHaltID) != "" {
+	if got.status != http.StatusAccepted || partition != 3 || cluster.Annotation(t, keys.AnnotationHaltID) != "" {
 		t.Errorf("status %d, %q, partition %d", got.status, got.text, partition)
 	}
 	if len(cluster.patches) != 1 || eventReasons(cluster) != "Resumed Relocked" {
@@ -94,7 +96,7 @@ func TestAResumeThatCannotBeWrittenIsSentAgain(t *testing.T) {
 	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
 	cluster.changeBefore("patch statefulset", cluster.Touch)
 	got := sendEvent(t, newHandler(cluster), events.NewResume(target, presentHalt, noon))
-	if got.status != http.StatusServiceUnavailable || cluster.Annotation(t, events.AnnotationHaltID) != presentHalt {
+	if got.status != http.StatusServiceUnavailable || cluster.Annotation(t, keys.AnnotationHaltID) != presentHalt {
 		t.Errorf("status %d, %q", got.status, got.text)
 	}
 }
@@ -106,8 +108,8 @@ func TestResumeIsCarriedOutAmongAThousandOtherEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()
 		for key, value := range map[string]string{
-			events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "NotReady",
-			events.AnnotationHaltID: "halt-7", events.AnnotationHaltedRevision: observetest.NewRevision,
+			keys.AnnotationPhase: string(rollout.PhaseHalted), keys.AnnotationReason: "NotReady",
+			keys.AnnotationHaltID: "halt-7", keys.AnnotationHaltedRevision: fixture.NewRevision,
 		} {
 			cluster.StatefulSet.Annotations[key] = value
 		}
@@ -125,7 +127,7 @@ func TestResumeIsCarriedOutAmongAThousandOtherEvents(t *testing.T) {
 			t.Errorf("status %d, event %q, %q", got.status, got.eventType(), got.text)
 		}
 		synctest.Wait()
-		if id := cluster.Annotation(t, events.AnnotationHaltID); id != "" {
+		if id := cluster.Annotation(t, keys.AnnotationHaltID); id != "" {
 			t.Errorf("the rollout is still halted: %s", id)
 		}
 	})

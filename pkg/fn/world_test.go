@@ -18,16 +18,17 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 var (
-	newStatefulSet, newPod           = observetest.StatefulSet, observetest.Pod
-	notFound, forbidden, unreachable = observetest.NotFound, observetest.Forbidden, observetest.Unreachable
-	noon                             = observetest.Noon
+	newStatefulSet, newPod           = fixture.StatefulSet, fixture.Pod
+	notFound, forbidden, unreachable = fixture.NotFound, fixture.Forbidden, fixture.Unreachable
+	noon                             = fixture.Noon
 )
 
 // fakeCluster is a fake API server with a fake etcd cluster. In addition to observetest.Cluster,
@@ -139,7 +140,7 @@ func (c *fakeCluster) RecordEvent(ctx context.Context, e *eventsv1.Event) error 
 // newObserver returns an observer of the fake cluster. Its clock stands still.
 func newObserver(cluster *fakeCluster) *observe.Observer {
 	now := time.Now()
-	return &observe.Observer{API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
+	return &observe.Observer{API: cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return cluster }, Clock: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
 }
 
 // The partitions of a StatefulSet with three replicas.

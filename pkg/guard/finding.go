@@ -1,20 +1,18 @@
 package guard
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// Code names the cause of a finding for programs. It is the name of the gate, unless the gate tells several causes apart.
-type Code string
 
 // Finding is the result of one gate, which is a safety check before a pod is replaced. Measured, Threshold and Note
 // are only for people.
 type Finding struct {
-	Gate      Gate
-	Code      Code
+	Gate      snapshot.Gate
+	Code      snapshot.Code
 	Kind      GateKind
 	Passed    bool
 	Measured  string // what was read, as text with a unit
@@ -23,12 +21,12 @@ type Finding struct {
 	Override  string // the user's reason for ignoring the failed gate; "" when it is not overridden
 
 	// Only if the gate fails:
-	Key     string  // names this cause in an override; "" if the gate has only one cause
-	Pods    PodSet  // that are at fault
-	Setting Setting // that makes the gate pass, if there is one
-	Advice  Advice  // with real names
+	Key     string           // names this cause in an override; "" if the gate has only one cause
+	Pods    snapshot.PodSet  // that are at fault
+	Setting snapshot.Setting // that makes the gate pass, if there is one
+	Advice  advice.Advice    // with real names
 
-	ChartValue Setting // of the Helm chart that made the StatefulSet, if one removes the cause
+	ChartValue snapshot.Setting // of the Helm chart that made the StatefulSet, if one removes the cause
 
 	// BecauseUnreachable says that the gate fails only because some members do not
 	// answer. MembersReachable already reports these members, so messages leave this
@@ -37,7 +35,7 @@ type Finding struct {
 
 	// FollowsFrom is the gate whose failure explains this one; "" for a root cause. Messages leave this finding out
 	// if they show that gate. It still blocks the step.
-	FollowsFrom Gate
+	FollowsFrom snapshot.Gate
 
 	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
 	// If all failures are temporary, the status reports the cool-down or OthersReachable, and not this finding.
@@ -62,33 +60,12 @@ func (f Finding) String() string {
 	return string(f.Gate) + ": " + f.Measured + " (needed: " + needed + ")"
 }
 
-// PodSet has a bit for the index of each pod. Unlike a slice, it lets findings be compared with ==.
-type PodSet uint16
-
-func podSet(indexes ...int) (set PodSet) {
-	for _, i := range indexes {
-		set |= 1 << i
-	}
-	return set
-}
-
-// Indexes lists the pods, the lowest index first.
-func (p PodSet) Indexes() []int { return lookup.Indexes(MaxReplicas, p.has) }
-
-func (p PodSet) first() int { return at(p.Indexes(), 0) }
-
-func (p PodSet) all(holds func(i int) bool) bool {
-	return p != 0 && !slices.ContainsFunc(p.Indexes(), func(i int) bool { return !holds(i) })
-}
-
-func (p PodSet) has(i int) bool { return p&podSet(i) != 0 }
-
-func (s Set) namesOf(pods PodSet) string {
+func podNames(s snapshot.Set, pods snapshot.PodSet) string {
 	return strings.Join(lookup.Map(pods.Indexes(), s.PodName), ", ")
 }
 
 // advising replaces the general advice of the gate, if it fails.
-func (f Finding) advising(advice Advice) Finding {
+func (f Finding) advising(advice advice.Advice) Finding {
 	if !f.Passed {
 		f.Advice = advice
 	}
@@ -98,7 +75,7 @@ func (f Finding) advising(advice Advice) Finding {
 // fault is one thing that a gate objects to.
 type fault struct {
 	text    string
-	pods    PodSet
+	pods    snapshot.PodSet
 	lasting bool // only for OthersReachable: its bound is over, so waiting will probably not help
 }
 

@@ -2,9 +2,10 @@ package guard
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const oneDisruption = "allows 1 disruption"
@@ -14,10 +15,10 @@ const oneDisruption = "allows 1 disruption"
 // of other workloads, and the other gates count the members themselves.
 //
 // Without the right to list budgets the gate passes with a note, and the rollout ignores them as Kubernetes does.
-func disruptionAllowed(s Snapshot, p Plan) Finding {
+func disruptionAllowed(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	b := s.Budget
 	switch {
-	case b.Read != Yes:
+	case b.Read != snapshot.Yes:
 		f := pass("not readable", oneDisruption)
 		f.Note = `missing permission: verb "list" on resource "poddisruptionbudgets"; no budget is honoured`
 		return f
@@ -32,15 +33,15 @@ func disruptionAllowed(s Snapshot, p Plan) Finding {
 	if p.PodBroken { // the pod is down already
 		return pass(measured, oneDisruption)
 	}
-	if !IsPlainName(b.Name) {
+	if !advice.IsPlainName(b.Name) {
 		return fail(measured, oneDisruption)
 	}
-	return fail(measured, oneDisruption).advising(Say("Set maxUnavailable: 1 in PodDisruptionBudget " + b.Name + ", and remove its minAvailable."))
+	return fail(measured, oneDisruption).advising(advice.Say("Set maxUnavailable: 1 in PodDisruptionBudget " + b.Name + ", and remove its minAvailable."))
 }
 
 // budgetLetsEvict fails only if Kubernetes would refuse the eviction itself. Kubernetes does that after the webhook, when
 // the leadership has moved in vain.
-func budgetLetsEvict(b Budget, pod Pod) Finding {
+func budgetLetsEvict(b snapshot.Budget, pod snapshot.Pod) Finding {
 	if overlap := b.WhyEvictionsFail(); overlap != "" {
 		return fail(overlap+"; "+KeepOneBudget, "one budget for each pod")
 	}
@@ -53,13 +54,3 @@ func budgetLetsEvict(b Budget, pod Pod) Finding {
 
 // KeepOneBudget is the way out of what WhyEvictionsFail says.
 const KeepOneBudget = "keep one of them, and delete the others or narrow their selectors"
-
-// WhyEvictionsFail names the budgets that select the same pod; "" if no pod has more than one.
-func (b Budget) WhyEvictionsFail() string {
-	last := len(b.Overlap) - 1
-	if last < 1 {
-		return ""
-	}
-	names := strings.Join(b.Overlap[:last], ", ") + " and " + b.Overlap[last]
-	return "the PodDisruptionBudgets " + names + " select the same pod, so Kubernetes fails each eviction of it"
-}

@@ -4,43 +4,13 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
-// Successor is the result of comparing a running member with the pod that would replace it.
-type Successor struct {
-	Conflicts  []Conflict
-	NotChecked []string // what stays the same, and cannot be read
-	Warnings   []string // risks without enough evidence for a conflict
-	Notes      []string // what a person should do before the rollout
-
-	// Probation is how long a new pod must be Ready until an unproven liveness probe would have killed it.
-	Probation time.Duration
-
-	HigherQuota int64 // of the new pod, in bytes; 0 unless it is higher than the member's
-
-	HigherMinor Answer // the new image has a higher minor version of etcd than the pod's, as far as their names tell
-
-	// MayChangeMinor says that the names of the two images do not show the same minor version. It is false while all members serve.
-	MayChangeMinor bool
-}
-
-// Conflict is one way in which a new pod disagrees with the stored state, or may do so.
-type Conflict struct {
-	Code Code
-	Kind string // tells conflicts with the same code apart, such as the name of a flag
-	What string
-
-	// Root is the one mistake from which this conflict and others follow; "" if none is known.
-	Root string
-
-	SafeWay    string // replaces that of the code
-	Unreadable bool   // it rests only on an object that etcdroll may not read, so it holds no eviction
-	MayEnd     bool   // it rests on the content of a ConfigMap, or lasts only until the next snapshot
-}
-
 // changeSafe passes when the new pods can continue the work of the running members.
-func changeSafe(s Snapshot, p Plan) Finding {
+func changeSafe(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	f := sumUp(changeFindings(s, p), "a new pod that agrees with the stored state", func(f Finding) string {
 		return f.Measured + ". The safe way: " + f.Advice.Text // a refused eviction shows nothing but this text
 	})
@@ -57,7 +27,7 @@ func changeSafe(s Snapshot, p Plan) Finding {
 // podsToCompare begins with the pod to replace. The other outdated pods count too, so that a rollout which cannot
 // finish does not begin. A pod that is down or evicted cannot wait for them. A missing pod has only them to
 // be compared with.
-func podsToCompare(s Snapshot, p Plan) (pods []int) {
+func podsToCompare(s snapshot.Snapshot, p snapshot.Plan) (pods []int) {
 	for i := range slices.Backward(s.Successors) {
 		switch {
 		case i == p.Pod:
@@ -71,11 +41,11 @@ func podsToCompare(s Snapshot, p Plan) (pods []int) {
 
 // changeFindings has one finding for each kind of conflict, in the words of the first pod that has it. Of those with the
 // same root, it has only the first that blocks. So an override still waives one conflict, and then the next one shows.
-func changeFindings(s Snapshot, p Plan) (causes Verdict) {
+func changeFindings(s snapshot.Snapshot, p snapshot.Plan) (causes Verdict) {
 	shownAt := map[string]int{}
 	for _, i := range podsToCompare(s, p) {
 		for _, c := range s.Successors[i].Conflicts {
-			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind, c.MayEnd)
+			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: advice.Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind, c.MayEnd)
 			isRepeated := slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key })
 			first, rootIsShown := shownAt[c.Root]
 			switch {

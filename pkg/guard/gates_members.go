@@ -8,25 +8,27 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // memberProblems calls problem for every member that must be healthy. problem says what is
 // wrong with the member, or "" when nothing is. The result has these texts, each after the
 // name of the pod.
-func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []fault {
+func memberProblems(s snapshot.Snapshot, p snapshot.Plan, problem func(i int, m snapshot.Member) string) []fault {
 	if !s.Probed {
 		return nil // failIfAny reports this once for all members
 	}
 	var problems []fault
 	for i := range s.Set.PodCount() {
-		if p.mayBeDown(i) || p.IgnoreUnreachable && !s.Member(i).Reached {
+		if p.MayBeDown(i) || p.IgnoreUnreachable && !s.Member(i).Reached {
 			continue
 		}
 		if text := problem(i, s.Member(i)); text != "" {
-			problems = append(problems, fault{text: s.Set.PodName(i) + " " + text, pods: podSet(i)})
+			problems = append(problems, fault{text: s.Set.PodName(i) + " " + text, pods: snapshot.PodSetOf(i)})
 		}
 	}
 	return problems
@@ -34,7 +36,7 @@ func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []
 
 // failIfAny fails a gate that checks members if there are problems, if no member was
 // asked, or if there are no replicas. Otherwise the gate passes with the text measured.
-func failIfAny(s Snapshot, problems []fault, measured, threshold string) Finding {
+func failIfAny(s snapshot.Snapshot, problems []fault, measured, threshold string) Finding {
 	switch {
 	case !s.Probed:
 		return fail("members were not asked", threshold)
@@ -47,8 +49,8 @@ func failIfAny(s Snapshot, problems []fault, measured, threshold string) Finding
 }
 
 // membersReachable passes when every member answered Status over its own connection.
-func membersReachable(s Snapshot, p Plan) Finding {
-	problems := memberProblems(s, p, func(i int, m Member) string {
+func membersReachable(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	problems := memberProblems(s, p, func(i int, m snapshot.Member) string {
 		if m.Reached && m.ID != 0 {
 			return ""
 		}
@@ -63,29 +65,29 @@ func membersReachable(s Snapshot, p Plan) Finding {
 
 // silenceAdvice follows the way in which the call to the first of these members has failed. Without such evidence it is
 // empty, so that the general advice of the gate applies.
-func silenceAdvice(s Snapshot, pods PodSet) Advice {
-	m, name := s.Member(pods.first()), s.Set.PodName(pods.first())
+func silenceAdvice(s snapshot.Snapshot, pods snapshot.PodSet) advice.Advice {
+	m, name := s.Member(pods.First()), s.Set.PodName(pods.First())
 	switch {
 	case pods == 0:
-	case s.Busy(pods.first()) != "":
-		return Say("Wait, and do not restart " + name + ".")
+	case s.Busy(pods.First()) != "":
+		return advice.Say("Wait, and do not restart " + name + ".")
 	case m.OutdatedCA:
-		return Say(name+" must restart to load its CA.").Run("For the command", statusCommand)
-	case m.Problem == CertificateRefused:
-		return Say("Correct the certificates with which " + name + " and etcdroll connect. The network between them works.")
-	case m.Problem == Unauthenticated:
-		return Say("Give etcdroll the credentials of a user that " + name + " accepts.")
-	case m.Problem == PermissionDenied:
-		return Say("Give etcdroll an etcd user that may make this call to " + name + ".")
+		return advice.Say(name+" must restart to load its CA.").Run("For the command", statusCommand)
+	case m.Problem == snapshot.CertificateRefused:
+		return advice.Say("Correct the certificates with which " + name + " and etcdroll connect. The network between them works.")
+	case m.Problem == snapshot.Unauthenticated:
+		return advice.Say("Give etcdroll the credentials of a user that " + name + " accepts.")
+	case m.Problem == snapshot.PermissionDenied:
+		return advice.Say("Give etcdroll an etcd user that may make this call to " + name + ".")
 	}
-	return Advice{}
+	return advice.Advice{}
 }
 
 // linearizableRead passes when every voter answered a linearizable read. Such a read needs a
 // quorum.
-func linearizableRead(s Snapshot, p Plan) Finding {
-	problems := memberProblems(s, p, func(i int, m Member) string {
-		if m.Read == Yes {
+func linearizableRead(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	problems := memberProblems(s, p, func(i int, m snapshot.Member) string {
+		if m.Read == snapshot.Yes {
 			return ""
 		}
 		return cmp.Or(s.Busy(i), safetext.WithDetail("gave no linearizable read", m.Detail))
@@ -96,11 +98,11 @@ func linearizableRead(s Snapshot, p Plan) Finding {
 
 // membershipMatches passes when every member lists exactly the members that run in the
 // pods. They must be the same members as at the start of the rollout.
-func membershipMatches(s Snapshot, p Plan) Finding {
-	usual := typical(s, p, func(a, b Member) bool {
+func membershipMatches(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	usual := typical(s, p, func(a, b snapshot.Member) bool {
 		return a.Cluster != 0 && a.Cluster == b.Cluster && len(a.Peers) == len(b.Peers)
 	})
-	problems := memberProblems(s, p, func(i int, _ Member) string { return membershipProblem(s, p, i, usual) })
+	problems := memberProblems(s, p, func(i int, _ snapshot.Member) string { return membershipProblem(s, p, i, usual) })
 	if before := s.Baseline.Cluster; before != 0 && usual.Cluster != 0 && before != usual.Cluster {
 		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", usual.Cluster, before)})
 	}
@@ -110,29 +112,29 @@ func membershipMatches(s Snapshot, p Plan) Finding {
 }
 
 // baselineAdvice is empty unless a member or the cluster has been replaced since the rollout began.
-func baselineAdvice(s Snapshot, cluster ID) Advice {
-	differ := func(before, now ID) bool { return before != 0 && now != 0 && before != now }
+func baselineAdvice(s snapshot.Snapshot, cluster snapshot.ID) advice.Advice {
+	differ := func(before, now snapshot.ID) bool { return before != 0 && now != 0 && before != now }
 	if differ(s.Baseline.Cluster, cluster) {
-		return Say("The pods form another cluster than before, so check that it has your data.").
+		return advice.Say("The pods form another cluster than before, so check that it has your data.").
 			Run("If you have restored it, to accept it", "kubectl annotate statefulset NAME etcdroll.dev/rollout-")
 	}
 	for i, m := range s.Members {
-		isSound := m.Cluster == cluster && m.Read == Yes
+		isSound := m.Cluster == cluster && m.Read == snapshot.Yes
 		if pod := s.Set.PodName(i); isSound && differ(s.Baseline.Members[i], m.ID) {
-			return Say(pod+" runs another member than before.").
+			return advice.Say(pod+" runs another member than before.").
 				Run("If you have replaced it, to accept it", "kubectl etcdroll replace-member NAME "+pod)
 		}
 	}
-	return Advice{}
+	return advice.Advice{}
 }
 
 // typical is the member with which most others agree, so that a message names the one that differs.
-func typical(s Snapshot, p Plan, agree func(a, b Member) bool) (best Member) {
+func typical(s snapshot.Snapshot, p snapshot.Plan, agree func(a, b snapshot.Member) bool) (best snapshot.Member) {
 	most := 0
 	for i := 0; i < s.Set.PodCount() && most <= s.Set.PodCount()/2; i++ {
 		count := 0
 		for j := range s.Set.PodCount() {
-			if !p.mayBeDown(i) && !p.mayBeDown(j) && agree(s.Member(i), s.Member(j)) {
+			if !p.MayBeDown(i) && !p.MayBeDown(j) && agree(s.Member(i), s.Member(j)) {
 				count++
 			}
 		}
@@ -146,7 +148,7 @@ func typical(s Snapshot, p Plan, agree func(a, b Member) bool) (best Member) {
 // membershipProblem checks the cluster id, the member id and the member list that pod i
 // gives. They must agree with those of the typical member, and with what they were when the
 // rollout began.
-func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
+func membershipProblem(s snapshot.Snapshot, p snapshot.Plan, i int, usual snapshot.Member) string {
 	m := s.Member(i)
 	for j := range i {
 		// This happens when a data directory was copied, or when another pod received the address.
@@ -162,13 +164,13 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
 		return fmt.Sprintf("is member %s, was %s when the rollout began", m.ID, s.Baseline.Members[i])
 	}
-	unstarted := lookup.Where(m.Peers, func(peer Peer) bool { return peer.Name == "" })
+	unstarted := lookup.Where(m.Peers, func(peer snapshot.Peer) bool { return peer.Name == "" })
 	if excused := silentBrokenPods(s, p); len(unstarted) > excused {
 		return fmt.Sprintf("lists member %s that never started", unstarted[excused].ID)
 	}
 	voters := votersIn(m.Peers)
 	switch {
-	case !slices.ContainsFunc(m.Peers, func(peer Peer) bool { return peer.ID == m.ID }):
+	case !slices.ContainsFunc(m.Peers, func(peer snapshot.Peer) bool { return peer.ID == m.ID }):
 		return "is not in its own member list"
 	case voters != s.Set.Replicas:
 		return fmt.Sprintf("lists %d voters for %d replicas", voters, s.Set.Replicas)
@@ -179,15 +181,17 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 }
 
 // silentBrokenPods counts the broken pods without a running member. After scaling up, their members may never have started.
-func silentBrokenPods(s Snapshot, p Plan) int {
-	return len(lookup.Indexes(s.Set.PodCount(), func(i int) bool { return p.mayBeDown(i) && !s.Member(i).Reached }))
+func silentBrokenPods(s snapshot.Snapshot, p snapshot.Plan) int {
+	return len(lookup.Indexes(s.Set.PodCount(), func(i int) bool { return p.MayBeDown(i) && !s.Member(i).Reached }))
 }
 
 // samePeers says that two lists have the same members, in any order. The gate ChangeSafe judges their URLs.
-func samePeers(a, b []Peer) bool { return len(a) == len(b) && withoutURLs(a).Equal(withoutURLs(b)) }
+func samePeers(a, b []snapshot.Peer) bool {
+	return len(a) == len(b) && withoutURLs(a).Equal(withoutURLs(b))
+}
 
-func withoutURLs(peers []Peer) sets.Set[Peer] {
-	set := sets.New[Peer]()
+func withoutURLs(peers []snapshot.Peer) sets.Set[snapshot.Peer] {
+	set := sets.New[snapshot.Peer]()
 	for _, p := range peers {
 		p.URLs = ""
 		set.Insert(p)
@@ -196,21 +200,21 @@ func withoutURLs(peers []Peer) sets.Set[Peer] {
 }
 
 // votersIn counts the members that may vote.
-func votersIn(peers []Peer) int {
-	return len(lookup.Where(peers, func(p Peer) bool { return !p.Learner }))
+func votersIn(peers []snapshot.Peer) int {
+	return len(lookup.Where(peers, func(p snapshot.Peer) bool { return !p.Learner }))
 }
 
 // noLearners passes when no member is a learner or lists one. A learner has no vote. If
 // it is promoted during a step, the quorum changes.
-func noLearners(s Snapshot, p Plan) Finding {
-	problems := memberProblems(s, p, func(_ int, m Member) string {
+func noLearners(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	problems := memberProblems(s, p, func(_ int, m snapshot.Member) string {
 		if m.Peers == nil {
 			return safetext.WithDetail("gave no member list", m.Detail)
 		}
 		if m.Learner {
 			return "is a learner"
 		}
-		if i := slices.IndexFunc(m.Peers, func(peer Peer) bool { return peer.Learner }); i >= 0 {
+		if i := slices.IndexFunc(m.Peers, func(peer snapshot.Peer) bool { return peer.Learner }); i >= 0 {
 			return "lists learner " + m.Peers[i].ID.String()
 		}
 		return ""
@@ -220,10 +224,12 @@ func noLearners(s Snapshot, p Plan) Finding {
 
 // leaderAgreed passes when all members name the same leader and the same term, and the
 // leader itself agrees.
-func leaderAgreed(s Snapshot, p Plan) Finding {
-	usual := typical(s, p, func(a, b Member) bool { return a.Reached && a.Leader != 0 && a.Leader == b.Leader && a.Term == b.Term })
+func leaderAgreed(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	usual := typical(s, p, func(a, b snapshot.Member) bool {
+		return a.Reached && a.Leader != 0 && a.Leader == b.Leader && a.Term == b.Term
+	})
 	leader, term := usual.Leader, usual.Term
-	problems := memberProblems(s, p, func(_ int, m Member) string {
+	problems := memberProblems(s, p, func(_ int, m snapshot.Member) string {
 		switch {
 		case !m.Reached:
 			return "did not say"
@@ -242,7 +248,7 @@ func leaderAgreed(s Snapshot, p Plan) Finding {
 
 // noRecentElection passes when there was no recent election except those that etcdroll
 // caused by moving the leader.
-func noRecentElection(s Snapshot, _ Plan) Finding {
+func noRecentElection(s snapshot.Snapshot, _ snapshot.Plan) Finding {
 	threshold := "none for " + s.Limits.NoElectionFor.String()
 	if s.Baseline.UnplannedAt.IsZero() {
 		return pass("no unexplained election seen", threshold)
@@ -258,15 +264,15 @@ func noRecentElection(s Snapshot, _ Plan) Finding {
 // quorumRemains passes when the healthy voters still form a quorum without the pod to
 // replace. Voters are counted from the member lists, because a member that never started
 // also raises the number needed for a quorum.
-func quorumRemains(s Snapshot, p Plan) Finding {
-	voters, healthy, down := 0, 0, PodSet(0)
+func quorumRemains(s snapshot.Snapshot, p snapshot.Plan) Finding {
+	voters, healthy, down := 0, 0, snapshot.PodSet(0)
 	for i := range s.Set.PodCount() {
 		m := s.Member(i)
 		voters = max(voters, votersIn(m.Peers))
-		if i != p.Pod && s.Up(i) && m.Reached && m.Read == Yes && !m.Learner {
+		if i != p.Pod && s.Up(i) && m.Reached && m.Read == snapshot.Yes && !m.Learner {
 			healthy++
 		} else if i != p.Pod {
-			down |= podSet(i)
+			down |= snapshot.PodSetOf(i)
 		}
 	}
 	needed := quorum.OfBoth(voters, s.Set.Replicas)
@@ -283,9 +289,9 @@ func quorumRemains(s Snapshot, p Plan) Finding {
 		f.Note = "this step interrupts the service (allowDowntime)"
 		return f
 	case down != 0:
-		return fail(measured, threshold).advising(Say("Repair " + s.Set.namesOf(down) + " first."))
+		return fail(measured, threshold).advising(advice.Say("Repair " + podNames(s.Set, down) + " first."))
 	case voters > s.Set.Replicas:
-		return fail(measured, threshold).advising(Say("etcd lists voters without a pod.").Run("To see them", statusCommand))
+		return fail(measured, threshold).advising(advice.Say("etcd lists voters without a pod.").Run("To see them", statusCommand))
 	}
-	return fail(measured, threshold).advising(Say("Add members until there are three, or set allowDowntime to accept an interruption."))
+	return fail(measured, threshold).advising(advice.Say("Add members until there are three, or set allowDowntime to accept an interruption."))
 }

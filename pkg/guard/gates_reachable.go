@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // etcdroll asks members at the addresses of their pods, but clients and peers use names. A new pod has a new
@@ -27,20 +28,8 @@ const (
 	longestBackoff   = 144 * time.Second // gRPC's 120 s, and 20 % of jitter
 )
 
-// DNS is what the cluster's DNS has answered. The zero value is a DNS that could not be asked.
-type DNS struct {
-	CacheTime time.Duration // how long a cache may keep an answer; 0 when unknown
-	Names     []Name        // by the index of the pod
-}
-
-// Name is the answer for the name of one pod.
-type Name struct {
-	Current Answer // Yes: the pod's address; No: another address; Unknown: the name did not resolve
-	Address string // the other address
-}
-
 // dnsCache is how long clients and peers may still use an old answer, and how etcdroll knows this.
-func dnsCache(s Snapshot) (time.Duration, string) {
+func dnsCache(s snapshot.Snapshot) (time.Duration, string) {
 	if s.Limits.DNSCache > 0 {
 		return s.Limits.DNSCache, "configured"
 	}
@@ -53,7 +42,7 @@ func dnsCache(s Snapshot) (time.Duration, string) {
 // reconnectedAfter is how long pod i must be Ready until every client that knows its name has dialled it again.
 // gRPC multiplies its backoff by 1.6 after each failure. So with jitter, the next dial can be three quarters as far
 // away as the first failure, which matters after a pod has waited for a node or an image.
-func reconnectedAfter(s Snapshot, i int) time.Duration {
+func reconnectedAfter(s snapshot.Snapshot, i int) time.Duration {
 	cache, _ := dnsCache(s)
 	if s.Limits.Reconnect > 0 {
 		return cache + s.Limits.Reconnect
@@ -65,39 +54,39 @@ func reconnectedAfter(s Snapshot, i int) time.Duration {
 	return cache + min(max(hangingDial, (failing/4*3).Truncate(time.Second)), longestBackoff)
 }
 
-func nameSettled(s Snapshot, i int) bool {
+func nameSettled(s snapshot.Snapshot, i int) bool {
 	cache, _ := dnsCache(s)
 	return ReadyFor(s, i) >= cache
 }
 
-func reconnected(s Snapshot, i int) bool { return ReadyFor(s, i) >= reconnectedAfter(s, i) }
+func reconnected(s snapshot.Snapshot, i int) bool { return ReadyFor(s, i) >= reconnectedAfter(s, i) }
 
 // Connected says whether two followers are connected to each other. The other gates prove only that each of them
 // is connected to the leader. Unless both say the same, the answer is Unknown until they must have found each other.
 //
 // One No is no evidence: a leader marks a peer as inactive when a queued message to its old address fails, even if
 // the new connection works by then, and the mark stays when it becomes a follower.
-func Connected(s Snapshot, i, j int) Answer {
+func Connected(s snapshot.Snapshot, i, j int) snapshot.Answer {
 	a, b := s.Member(i), s.Member(j)
-	fromA, fromB := a.isConnectedTo(b.ID), b.isConnectedTo(a.ID)
+	fromA, fromB := a.IsConnectedTo(b.ID), b.IsConnectedTo(a.ID)
 	switch {
-	case fromA == No && fromB == No:
-		return No
-	case fromA == Yes && fromB == Yes:
-		return Yes
+	case fromA == snapshot.No && fromB == snapshot.No:
+		return snapshot.No
+	case fromA == snapshot.Yes && fromB == snapshot.Yes:
+		return snapshot.Yes
 	case nameSettled(s, i) && nameSettled(s, j) && (reconnected(s, i) || reconnected(s, j)):
-		return Yes // one dial that succeeds carries raft messages in both directions
+		return snapshot.Yes // one dial that succeeds carries raft messages in both directions
 	}
-	return Unknown
+	return snapshot.Unknown
 }
 
 // othersReachable passes when clients and peers can use the members that stay while the pod is down. It leaves out
 // pods that are down and members that do not answer, because hard gates report them.
-func othersReachable(s Snapshot, p Plan) Finding {
+func othersReachable(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	const threshold = "clients and peers have found the members that stay"
 	// An eviction calls every pod broken, and one lost answer does not show that its member is down.
 	isRepair := p.PodBroken && !p.Evicts
-	if isRepair && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != Yes { // waiting would only delay it
+	if isRepair && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != snapshot.Yes { // waiting would only delay it
 		return pass("the pod is down already", threshold)
 	}
 	staying := lookup.Indexes(s.Set.PodCount(), func(i int) bool { return i != p.Pod && s.Up(i) })
@@ -113,18 +102,18 @@ func othersReachable(s Snapshot, p Plan) Finding {
 
 // nameObstacles reports each pod whose name may not lead to it yet. A name that does not resolve proves nothing,
 // because the fault may be in etcdroll's own pod. So it only prolongs the wait, and only if other names resolve.
-func nameObstacles(s Snapshot, staying []int) []fault {
+func nameObstacles(s snapshot.Snapshot, staying []int) []fault {
 	cache, source := dnsCache(s)
-	dnsWorks := slices.ContainsFunc(s.DNS.Names, func(n Name) bool { return n.Current != Unknown })
+	dnsWorks := slices.ContainsFunc(s.DNS.Names, func(n snapshot.Name) bool { return n.Current != snapshot.Unknown })
 	var list []fault
 	for _, i := range staying {
-		switch pod, name := s.Set.PodName(i), at(s.DNS.Names, i); {
+		switch pod, name := s.Set.PodName(i), lookup.At(s.DNS.Names, i); {
 		case !nameSettled(s, i):
-			list = append(list, fault{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), pods: podSet(i)})
-		case name.Current == No:
-			list = append(list, fault{text: fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), pods: podSet(i), lasting: reconnected(s, i)})
-		case name.Current == Unknown && dnsWorks && !reconnected(s, i):
-			list = append(list, fault{text: fmt.Sprintf("the name of %s does not resolve yet", pod), pods: podSet(i)})
+			list = append(list, fault{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), pods: snapshot.PodSetOf(i)})
+		case name.Current == snapshot.No:
+			list = append(list, fault{text: fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), pods: snapshot.PodSetOf(i), lasting: reconnected(s, i)})
+		case name.Current == snapshot.Unknown && dnsWorks && !reconnected(s, i):
+			list = append(list, fault{text: fmt.Sprintf("the name of %s does not resolve yet", pod), pods: snapshot.PodSetOf(i)})
 		}
 	}
 	return list
@@ -132,7 +121,7 @@ func nameObstacles(s Snapshot, staying []int) []fault {
 
 // clientObstacles reports that a client with the names of all pods may be connected to none of those that stay.
 // One is enough, because the client sends each request to a member that it is connected to.
-func clientObstacles(s Snapshot, staying []int) []fault {
+func clientObstacles(s snapshot.Snapshot, staying []int) []fault {
 	if len(staying) == 0 {
 		return nil
 	}
@@ -141,12 +130,12 @@ func clientObstacles(s Snapshot, staying []int) []fault {
 	if reconnected(s, first) {
 		return nil
 	}
-	return []fault{{text: fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first)), pods: podSet(first)}}
+	return []fault{{text: fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first)), pods: snapshot.PodSetOf(first)}}
 }
 
 // peerObstacles reports each pair of followers that may not be connected. They need each other as soon as the
 // leader changes.
-func peerObstacles(s Snapshot, staying []int) []fault {
+func peerObstacles(s snapshot.Snapshot, staying []int) []fault {
 	leader := s.LeaderIndex()
 	followers := slices.DeleteFunc(slices.Clone(staying), func(i int) bool { return i == leader || !s.Member(i).Reached })
 	var list []fault
@@ -154,10 +143,10 @@ func peerObstacles(s Snapshot, staying []int) []fault {
 		for _, i := range followers[:n] {
 			pair := s.Set.PodName(i) + " and " + s.Set.PodName(j)
 			switch Connected(s, i, j) {
-			case No:
-				list = append(list, fault{text: pair + " are not connected to each other", pods: podSet(i, j), lasting: reconnected(s, i) && reconnected(s, j)})
-			case Unknown:
-				list = append(list, fault{text: pair + " may not be connected to each other yet", pods: podSet(i, j)})
+			case snapshot.No:
+				list = append(list, fault{text: pair + " are not connected to each other", pods: snapshot.PodSetOf(i, j), lasting: reconnected(s, i) && reconnected(s, j)})
+			case snapshot.Unknown:
+				list = append(list, fault{text: pair + " may not be connected to each other yet", pods: snapshot.PodSetOf(i, j)})
 			}
 		}
 	}

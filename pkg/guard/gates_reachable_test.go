@@ -5,19 +5,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 // reachable is a healthy cluster without a cool-down. Its names resolve, are cached for 5 seconds, and all
 // members report that they are connected to each other.
-func reachable(n int, changes ...func(*Snapshot)) Snapshot {
+func reachable(n int, changes ...func(*snapshot.Snapshot)) snapshot.Snapshot {
 	s := healthy(n)
 	s.Limits.Cooldown = 0
 	s.DNS.CacheTime = 5 * time.Second
 	for i := range n {
-		s.DNS.Names = append(s.DNS.Names, Name{Current: Yes})
+		s.DNS.Names = append(s.DNS.Names, snapshot.Name{Current: snapshot.Yes})
 		for j := range n {
-			s.Members[i].ActivePeers = append(s.Members[i].ActivePeers, ID(100+j))
+			s.Members[i].ActivePeers = append(s.Members[i].ActivePeers, snapshot.ID(100+j))
 		}
 	}
 	for _, change := range changes {
@@ -27,35 +28,37 @@ func reachable(n int, changes ...func(*Snapshot)) Snapshot {
 }
 
 // readyFor makes pod i a new pod that has been Ready for these seconds, after a start of two seconds.
-func readyFor(i, seconds int) func(*Snapshot) {
-	return func(s *Snapshot) {
+func readyFor(i, seconds int) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) {
 		ready := noon.Add(-time.Duration(seconds) * time.Second)
 		s.Pods[i].Created, s.Pods[i].Started, s.Pods[i].ReadyChanged = ready.Add(-2*time.Second), ready, ready
 	}
 }
 
-func slowStart(i int, took time.Duration) func(*Snapshot) {
-	return func(s *Snapshot) { s.Pods[i].Created = s.Pods[i].Started.Add(-took) }
+func slowStart(i int, took time.Duration) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) { s.Pods[i].Created = s.Pods[i].Started.Add(-took) }
 }
 
-func cachedFor(seconds int) func(*Snapshot) {
-	return func(s *Snapshot) { s.DNS.CacheTime = time.Duration(seconds) * time.Second }
+func cachedFor(seconds int) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) { s.DNS.CacheTime = time.Duration(seconds) * time.Second }
 }
 
-func resolves(i int, name Name) func(*Snapshot) { return func(s *Snapshot) { s.DNS.Names[i] = name } }
+func resolves(i int, name snapshot.Name) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) { s.DNS.Names[i] = name }
+}
 
-func noDNS(s *Snapshot) { s.DNS = DNS{} }
+func noDNS(s *snapshot.Snapshot) { s.DNS = snapshot.DNS{} }
 
-func noMetrics(s *Snapshot) {
+func noMetrics(s *snapshot.Snapshot) {
 	for i := range s.Members {
 		s.Members[i].ActivePeers = nil
 	}
 }
 
 // lost makes member i report that it is not connected to member j.
-func lost(i, j int) func(*Snapshot) {
-	return func(s *Snapshot) {
-		s.Members[i].ActivePeers = slices.DeleteFunc(s.Members[i].ActivePeers, func(id ID) bool { return id == ID(100+j) })
+func lost(i, j int) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) {
+		s.Members[i].ActivePeers = slices.DeleteFunc(s.Members[i].ActivePeers, func(id snapshot.ID) bool { return id == snapshot.ID(100+j) })
 	}
 }
 
@@ -63,10 +66,10 @@ func lost(i, j int) func(*Snapshot) {
 // Case ET-43 in test/cases.
 func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 	const temporary, lasting = true, false
-	oldAddress := Name{Current: No, Address: "10.0.0.9"}
-	configured := func(s *Snapshot) { s.Limits.DNSCache, s.Limits.Reconnect = time.Second, 2*time.Second }
+	oldAddress := snapshot.Name{Current: snapshot.No, Address: "10.0.0.9"}
+	configured := func(s *snapshot.Snapshot) { s.Limits.DNSCache, s.Limits.Reconnect = time.Second, 2*time.Second }
 	for name, c := range map[string]struct {
-		s         Snapshot
+		s         snapshot.Snapshot
 		pod       int
 		blocks    bool
 		temporary bool
@@ -78,9 +81,9 @@ func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 		"the pod that stops may be new":           {s: reachable(3, readyFor(2, 0)), pod: 2},
 		"DNS does not answer":                     {reachable(3, readyFor(2, 29), noDNS), 1, true, temporary},
 		"DNS never answers":                       {s: reachable(3, readyFor(2, 30), noDNS), pod: 1},
-		"DNS has answered earlier":                {s: reachable(3, readyFor(2, 5), noDNS, func(s *Snapshot) { s.Baseline.DNSCache = 5 * time.Second }), pod: 1},
-		"one name is late":                        {reachable(3, readyFor(2, 29), resolves(2, Name{})), 1, true, temporary},
-		"one name never resolves":                 {s: reachable(3, readyFor(2, 30), resolves(2, Name{})), pod: 1},
+		"DNS has answered earlier":                {s: reachable(3, readyFor(2, 5), noDNS, func(s *snapshot.Snapshot) { s.Baseline.DNSCache = 5 * time.Second }), pod: 1},
+		"one name is late":                        {reachable(3, readyFor(2, 29), resolves(2, snapshot.Name{})), 1, true, temporary},
+		"one name never resolves":                 {s: reachable(3, readyFor(2, 30), resolves(2, snapshot.Name{})), pod: 1},
 		"the name still has the old address":      {reachable(3, readyFor(2, 6), resolves(2, oldAddress)), 1, true, temporary},
 		"the name keeps the old address":          {reachable(3, resolves(2, oldAddress)), 1, true, lasting},
 		"ET-43 the dials to all others may hang":  {reachable(3, readyFor(2, 29), readyFor(1, 10)), 0, true, temporary},
@@ -103,7 +106,7 @@ func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 		"a single member has no others":           {s: reachable(1, readyFor(0, 0)), pod: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := JudgeGate(OthersReachable, c.s, Plan{Pod: c.pod})
+			f := JudgeGate(OthersReachable, c.s, snapshot.Plan{Pod: c.pod})
 			if f.Passed == c.blocks || !golden.Matches(t, "", f.Measured) || f.Temporary != c.temporary {
 				t.Errorf("%+v, want blocks %t, temporary %t", f, c.blocks, c.temporary)
 			}
@@ -114,18 +117,18 @@ func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 // An eviction plans every pod as broken, because its member need not be healthy.
 func TestOnlyAPodThatIsDownNeedNotWaitForClients(t *testing.T) {
 	s := reachable(3, readyFor(2, 0))
-	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); f.Passed {
+	if f := JudgeGate(OthersReachable, s, snapshot.Plan{Pod: 1, PodBroken: true}); f.Passed {
 		t.Errorf("a Ready pod: %+v", f)
 	}
 	s.Pods[1].Ready = false
-	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); f.Passed {
+	if f := JudgeGate(OthersReachable, s, snapshot.Plan{Pod: 1, PodBroken: true}); f.Passed {
 		t.Errorf("an unready pod whose member serves: %+v", f)
 	}
-	s.Members[1] = Member{}
-	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); !f.Passed {
+	s.Members[1] = snapshot.Member{}
+	if f := JudgeGate(OthersReachable, s, snapshot.Plan{Pod: 1, PodBroken: true}); !f.Passed {
 		t.Errorf("a pod that is down: %+v", f)
 	}
-	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true, Evicts: true}); f.Passed {
+	if f := JudgeGate(OthersReachable, s, snapshot.Plan{Pod: 1, PodBroken: true, Evicts: true}); f.Passed {
 		t.Errorf("an eviction, for which the answer may only be lost: %+v", f)
 	}
 }

@@ -6,30 +6,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// OutOfSpace says that etcd has raised the alarm NOSPACE, and no other one. It then serves reads, and refuses writes.
-func (s Snapshot) OutOfSpace() bool {
-	return s.Probed && s.AlarmsRead == Yes && len(s.Alarms) > 0 &&
-		!slices.ContainsFunc(s.Alarms, func(a Alarm) bool { return a.Kind != AlarmNoSpace })
-}
 
 // noAlarms passes when no alarm is raised, or when the rollout is the way out of NOSPACE. A user may override the
 // gate for NOSPACE alarms, but not for other types.
-func noAlarms(s Snapshot, p Plan) Finding {
+func noAlarms(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	const threshold = "no alarm"
-	if !s.Probed || s.AlarmsRead != Yes {
+	if !s.Probed || s.AlarmsRead != snapshot.Yes {
 		return unreadAlarms(s, threshold)
 	}
 	if len(s.Alarms) == 0 {
 		return pass("none", threshold)
 	}
-	raised := lookup.Map(s.Alarms, func(a Alarm) string { return fmt.Sprintf("%s on member %s", a.Text, a.Member) })
+	raised := lookup.Map(s.Alarms, func(a snapshot.Alarm) string { return fmt.Sprintf("%s on member %s", a.Text, a.Member) })
 	f := fail(strings.Join(raised, "; "), threshold)
 	if !s.OutOfSpace() {
-		advice := Say("An alarm can name a healthy member, so replace none yet.")
+		advice := advice.Say("An alarm can name a healthy member, so replace none yet.")
 		return f.advising(advice.Run("To compare the members", statusCommand))
 	}
 	f.Kind = Soft
@@ -38,21 +34,21 @@ func noAlarms(s Snapshot, p Plan) Finding {
 		f.Passed, f.Note = true, "etcd is out of space, and the rollout makes room"
 	}
 	if hasRoom {
-		return f.advising(Say("Every database has room again.").Run("To allow writes", "kubectl etcdroll disarm NAME"))
+		return f.advising(advice.Say("Every database has room again.").Run("To allow writes", "kubectl etcdroll disarm NAME"))
 	}
-	return f.advising(Say("Raise --quota-backend-bytes in the template, or compact and defragment etcd. Then disarm the alarm."))
+	return f.advising(advice.Say("Raise --quota-backend-bytes in the template, or compact and defragment etcd. Then disarm the alarm."))
 }
 
-func unreadAlarms(s Snapshot, threshold string) Finding {
-	asked := slices.IndexFunc(s.Members, func(m Member) bool { return m.Reached && m.Detail != "" })
+func unreadAlarms(s snapshot.Snapshot, threshold string) Finding {
+	asked := slices.IndexFunc(s.Members, func(m snapshot.Member) bool { return m.Reached && m.Detail != "" })
 	f := fail(safetext.WithDetail("alarms could not be read", s.Member(asked).Detail), threshold)
-	if s.AlarmsRead == No {
-		return f.advising(Say("Give etcdroll an etcd user that may list the alarms."))
+	if s.AlarmsRead == snapshot.No {
+		return f.advising(advice.Say("Give etcdroll an etcd user that may list the alarms."))
 	}
-	return f.advising(Say("Wait a minute. etcd lists its alarms only while it has a quorum."))
+	return f.advising(advice.Say("Wait a minute. etcd lists its alarms only while it has a quorum."))
 }
 
-func awaitsRoom(s Snapshot) bool {
+func awaitsRoom(s snapshot.Snapshot) bool {
 	for i, successor := range s.Successors {
 		if successor.HigherQuota > 0 && s.Set.Outdated(s.Pod(i)) || shrinks(s, i) {
 			return true
@@ -64,32 +60,32 @@ func awaitsRoom(s Snapshot) bool {
 const defragFlag = "bootstrap-defrag-threshold-megabytes"
 
 // shrinks says that the member's restart will defragment it. If that does not help, the first new pod fails the gate.
-func shrinks(s Snapshot, i int) bool {
-	return s.Set.Outdated(s.Pod(i)) && s.Member(i).mostlyFree() && s.Template.defragments()
+func shrinks(s snapshot.Snapshot, i int) bool {
+	return s.Set.Outdated(s.Pod(i)) && mostlyFree(s.Member(i)) && defragments(s.Template)
 }
 
-func (t Template) defragments() bool {
+func defragments(t snapshot.Template) bool {
 	return slices.Contains(t.Flags, defragFlag) || slices.Contains(t.Flags, "experimental-"+defragFlag)
 }
 
 // defragFlagHelps says that the template lacks the flag, and that the gate would pass with it.
-func defragFlagHelps(s Snapshot) bool {
+func defragFlagHelps(s snapshot.Snapshot) bool {
 	for i, m := range s.Members {
-		if m.mostlyFree() {
+		if mostlyFree(m) {
 			m.DBSize = m.DBInUse
 		}
 		if float64(m.DBSize) >= s.Limits.QuotaStop*float64(quota(s, i)) {
 			return false
 		}
 	}
-	return !s.Template.defragments() && slices.ContainsFunc(s.Members, Member.mostlyFree)
+	return !defragments(s.Template) && slices.ContainsFunc(s.Members, mostlyFree)
 }
 
 // databaseBelowQuota passes when no database is close to its quota. Otherwise a restarted
 // member could reach the quota while it catches up.
-func databaseBelowQuota(s Snapshot, p Plan) Finding {
+func databaseBelowQuota(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	largest := 0.0 // share of its quota that a database uses
-	problems := memberProblems(s, p, func(i int, m Member) string {
+	problems := memberProblems(s, p, func(i int, m snapshot.Member) string {
 		if shrinks(s, i) {
 			m.DBSize = m.DBInUse
 		}
@@ -105,17 +101,14 @@ func databaseBelowQuota(s Snapshot, p Plan) Finding {
 		f.Note = fmt.Sprintf("the database is at %.0f %% of its quota; compact and defragment soon", 100*largest)
 		if defragFlagHelps(s) {
 			f.Note = "most of the file is free: to defragment it, roll out --" + defragFlag + "=1 (with the prefix experimental- in etcd 3.5)"
-			f.Advice = Say("Compaction has worked, and " + f.Note + ".")
+			f.Advice = advice.Say("Compaction has worked, and " + f.Note + ".")
 		}
 	}
 	return f
 }
 
-// DefaultQuota is the size in bytes to which etcd limits its database when no quota is set.
-const DefaultQuota = 2 << 30
-
 // quota is the largest size in bytes that the member's database may have. A higher one in the template counts,
 // because the restart brings it. The gate ChangeSafe judges a lower one.
-func quota(s Snapshot, i int) int64 {
-	return cmp.Or(at(s.Successors, i).HigherQuota, max(s.Member(i).Quota, s.Template.QuotaBytes), DefaultQuota)
+func quota(s snapshot.Snapshot, i int) int64 {
+	return cmp.Or(lookup.At(s.Successors, i).HigherQuota, max(s.Member(i).Quota, s.Template.QuotaBytes), snapshot.DefaultQuota)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -14,11 +15,11 @@ import (
 // the case in test/cases. An empty target version means that the image tag names none.
 // The gate then reads it from the members on the new revision.
 func TestUpgradeSupported(t *testing.T) {
-	updated := func(s *Snapshot) { s.Pods[2].Revision = s.Set.UpdateRevision }
+	updated := func(s *snapshot.Snapshot) { s.Pods[2].Revision = s.Set.UpdateRevision }
 	cases := []struct {
 		name, target string
 		members      string
-		change       func(*Snapshot)
+		change       func(*snapshot.Snapshot)
 		passes       bool
 	}{
 		{"a patch version", "v3.6.17", "3.6.16 3.6.16 3.6.16", nil, true},
@@ -38,12 +39,12 @@ func TestUpgradeSupported(t *testing.T) {
 		{"ET-28 downgrade enabled and data converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.5", "3.5"), true},
 		{"ET-28 one member downgraded", "3.5.35", "3.6.16 3.6.16 3.5.35", downgrading("3.5", "3.5", ""), true},
 		{"ET-28 data of one member not converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.6", "3.5"), false},
-		{"ET-28 downgrade known to one member", "3.5.35", "3.6.16 3.6.16 3.6.16", func(s *Snapshot) { s.Members[0].DowngradeTo = "3.5" }, false},
+		{"ET-28 downgrade known to one member", "3.5.35", "3.6.16 3.6.16 3.6.16", func(s *snapshot.Snapshot) { s.Members[0].DowngradeTo = "3.5" }, false},
 		{"ET-28 two minor versions down", "3.5.35", "3.7.3 3.7.3 3.7.3", nil, false},
 		{"another major version", "4.0.0", "3.7.3 3.7.3 3.7.3", nil, false},
 		{"3.4 members and authentication off", "3.5.35", "3.4.34 3.4.34 3.4.34", nil, true},
-		{"3.4 members and authentication on", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Yes }, false},
-		{"3.4 members and authentication unknown", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Unknown }, false},
+		{"3.4 members and authentication on", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *snapshot.Snapshot) { s.Auth = snapshot.Yes }, false},
+		{"3.4 members and authentication unknown", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *snapshot.Snapshot) { s.Auth = snapshot.Unknown }, false},
 		{"SS-31 no member updated yet", "", "3.6.16 3.6.16 3.6.16", nil, true},
 		{"SS-31 one member updated", "", "3.5.35 3.5.35 3.6.16", updated, true},
 		{"SS-31 one member updated, the others need a patch first", "", "3.5.24 3.5.24 3.6.16", updated, false},
@@ -58,7 +59,7 @@ func TestUpgradeSupported(t *testing.T) {
 			if c.change != nil {
 				c.change(&s)
 			}
-			f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported)
+			f := Judge(s, snapshot.Plan{Pod: 1}).Get(UpgradeSupported)
 			if f.Passed != c.passes || !golden.Matches(t, "", f.Measured+"\n"+f.Note) {
 				t.Errorf("passes %t, measured %q, note %q", f.Passed, f.Measured, f.Note)
 			}
@@ -77,11 +78,11 @@ func TestARefusedUpgradeNamesTheStepBeforeIt(t *testing.T) {
 		{"3.7.3", "4.0.0", "one minor version of etcd at a time"},
 	} {
 		s := healthy(3)
-		s.Template.Version, s.Auth = c.to, Yes
+		s.Template.Version, s.Auth = c.to, snapshot.Yes
 		for i := range s.Members {
 			s.Members[i].Version = c.from
 		}
-		if f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported); f.Passed || !strings.Contains(f.Advice.Text, c.step) {
+		if f := Judge(s, snapshot.Plan{Pod: 1}).Get(UpgradeSupported); f.Passed || !strings.Contains(f.Advice.Text, c.step) {
 			t.Errorf("%s to %s: passes %t, advice %q", c.from, c.to, f.Passed, f.Advice.Text)
 		}
 	}
@@ -96,11 +97,11 @@ func TestTheNewestVersionThatARehearsalCanFindIsOnlyALowerBound(t *testing.T) {
 	} {
 		members := fmt.Sprintf("3.%d.99", minor)
 		s := healthy(3)
-		s.Template.Version, s.Template.Rehearsed = "", Version{3, newest, 0}
+		s.Template.Version, s.Template.Rehearsed = "", snapshot.Version{3, newest, 0}
 		for i := range s.Members {
 			s.Members[i].Version = members
 		}
-		if f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported); !f.Passed || !strings.Contains(f.Measured, want) {
+		if f := Judge(s, snapshot.Plan{Pod: 1}).Get(UpgradeSupported); !f.Passed || !strings.Contains(f.Measured, want) {
 			t.Errorf("members of %s: passes %t, %q; want a pass with %q", members, f.Passed, f.Measured, want)
 		}
 	}
@@ -108,8 +109,8 @@ func TestTheNewestVersionThatARehearsalCanFindIsOnlyALowerBound(t *testing.T) {
 
 // downgrading enables the downgrade to 3.5. Each format is the one in which a member stores its
 // data.
-func downgrading(formats ...string) func(*Snapshot) {
-	return func(s *Snapshot) {
+func downgrading(formats ...string) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) {
 		for i, format := range formats {
 			s.Members[i].DowngradeTo, s.Members[i].StorageFormat = "3.5", format
 		}
@@ -117,12 +118,12 @@ func downgrading(formats ...string) func(*Snapshot) {
 }
 
 func TestParseVersion(t *testing.T) {
-	for text, want := range map[string]Version{
+	for text, want := range map[string]snapshot.Version{
 		"v3.6.16": {3, 6, 16}, "3.5.0": {3, 5, 0}, "3.7.0-rc.1": {3, 7, 0}, "3.7.3+x": {3, 7, 3},
 		"3.6.4-debian-12-r3": {3, 6, 4},
 		"":                   {}, "latest": {}, "3.6": {}, "v3.6.x": {}, "3.6.-1": {}, "3.6.16.1": {}, "99999999999999999999.1.1": {},
 	} {
-		if got := ParseVersion(text); got != want {
+		if got := snapshot.ParseVersion(text); got != want {
 			t.Errorf("%q is %v, want %v", text, got, want)
 		}
 	}

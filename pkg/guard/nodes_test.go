@@ -3,6 +3,8 @@ package guard
 import (
 	"strings"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestANodeHoldsTheQuorumIfAMajorityOfTheMembersSharesIt(t *testing.T) {
@@ -11,10 +13,10 @@ func TestANodeHoldsTheQuorumIfAMajorityOfTheMembersSharesIt(t *testing.T) {
 		"a a a": "a", "a b b": "b", "a b c": "", "a": "", "a a": "a", "a b": "", "a a b b": "", "a a a b": "a",
 		"a a b b c": "", "a b a c a": "a", "a a -": "a", "a - -": "", "- - -": "", "a a - - -": "", "a a! b": "", "a a? b": "",
 	} {
-		var s Snapshot
+		var s snapshot.Snapshot
 		for node := range strings.FieldsSeq(nodes) {
 			s.Set.Replicas++
-			s.Pods = append(s.Pods, Pod{Exists: true, Node: strings.Trim(node, "-!?"),
+			s.Pods = append(s.Pods, snapshot.Pod{Exists: true, Node: strings.Trim(node, "-!?"),
 				Terminating: strings.HasSuffix(node, "!"), Owned: !strings.HasSuffix(node, "?")})
 		}
 		if got := s.NodeWithQuorum(); got != want {

@@ -4,27 +4,24 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
-// ValidFor says that the override counts now. It needs a reason, and is valid for one revision until it expires.
-func (o Override) ValidFor(s Snapshot) bool {
-	return o.Revision == s.Set.UpdateRevision && o.Revision != "" && s.Now.Before(o.Until) && o.Reason != ""
-}
-
-// names says that the override is for this finding, or for its whole gate.
-func (o Override) names(f Finding) bool {
+// isOverrideOf says that the override is for this finding, or for its whole gate.
+func isOverrideOf(o snapshot.Override, f Finding) bool {
 	key := cmp.Or(f.Key, string(f.Gate))
 	return o.Gate == f.Gate && (o.Finding == "" || o.Finding == key || o.Doubt == key)
 }
 
 // overrideReason is the user's reason for ignoring a finding; "" when there is no valid override. Only soft gates
 // can be overridden.
-func overrideReason(s Snapshot, f Finding) string {
+func overrideReason(s snapshot.Snapshot, f Finding) string {
 	if f.Passed || f.Kind != Soft {
 		return ""
 	}
 	for _, o := range s.Overrides {
-		if o.names(f) && o.ValidFor(s) {
+		if isOverrideOf(o, f) && o.ValidFor(s) {
 			return o.Reason
 		}
 	}
@@ -32,11 +29,11 @@ func overrideReason(s Snapshot, f Finding) string {
 }
 
 // whyOverrideIgnored says why the user's override for this gate does not apply; "" when there is no override for it.
-func whyOverrideIgnored(s Snapshot, f Finding) (why string) {
+func whyOverrideIgnored(s snapshot.Snapshot, f Finding) (why string) {
 	for _, o := range s.Overrides {
 		switch {
 		case o.Gate != f.Gate:
-		case !o.names(f):
+		case !isOverrideOf(o, f):
 			why = fmt.Sprintf("the override for this gate is for the finding %s, not for %s", o.Finding, cmp.Or(f.Key, string(f.Gate)))
 		case o.Revision != s.Set.UpdateRevision:
 			return fmt.Sprintf("the override for this gate is for revision %q", o.Revision)

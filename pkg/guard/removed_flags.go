@@ -4,15 +4,12 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// HasRemoved says that an earlier version of etcd had this flag, and that this one rejects it.
-func (v Version) HasRemoved(flag string) bool { return release.HasRemoved(v, flag) }
 
 // describeRemoved names the successor of each flag that has one. Only removing such a flag would silently end what it
 // does, such as a check for corruption.
-func describeRemoved(target Version, flags []string) (measured, remedy string) {
+func describeRemoved(target snapshot.Version, flags []string) (measured, remedy string) {
 	table, _ := etcdflags.For(target.Major, target.Minor, target.Patch)
 	var names, steps []string
 	for _, flag := range flags {

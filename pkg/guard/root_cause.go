@@ -5,6 +5,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // One pod that is down fails up to a dozen gates. This file says which failure follows from which, so that a message
@@ -12,23 +13,23 @@ import (
 // never follows from another.
 
 // rootOf returns the failed gate that explains the failed finding f, or "".
-func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
-	isUnready := func(i int) bool { return v.Get(PodsReady).Pods.has(i) }
-	isExplained := func(i int) bool { return s.podExplainsSilence(i) }
-	areSilent := f.Pods.all(func(i int) bool { return !s.Member(i).Reached })
-	areLeaderless := f.Pods.all(func(i int) bool { return s.Member(i).Leader == 0 })
-	haveNoList := f.Pods.all(func(i int) bool { return s.Member(i).Peers == nil })
-	cannotElect := areLeaderless && s.tooFewAnswer()
+func (v Verdict) rootOf(f Finding, s snapshot.Snapshot, p snapshot.Plan) snapshot.Gate {
+	isUnready := func(i int) bool { return v.Get(PodsReady).Pods.Has(i) }
+	isExplained := func(i int) bool { return podExplainsSilence(s, i) }
+	areSilent := f.Pods.All(func(i int) bool { return !s.Member(i).Reached })
+	areLeaderless := f.Pods.All(func(i int) bool { return s.Member(i).Leader == 0 })
+	haveNoList := f.Pods.All(func(i int) bool { return s.Member(i).Peers == nil })
+	cannotElect := areLeaderless && tooFewAnswer(s)
 	switch {
 	case f.BecauseUnreachable:
 		return MembersReachable
-	case f.Gate == ReadyLongEnough && f.Pods.all(isUnready):
+	case f.Gate == ReadyLongEnough && f.Pods.All(isUnready):
 		return PodsReady
-	case f.Gate == MembersReachable && f.Pods.all(isUnready) && f.Pods.all(isExplained):
+	case f.Gate == MembersReachable && f.Pods.All(isUnready) && f.Pods.All(isExplained):
 		return PodsReady
 	case f.Gate == DisruptionAllowed && p.Evicts && len(s.Budget.Overlap) == 0: // only its count depends on the pods
 		return v.firstFailed(PodsReady)
-	case f.Gate == QuorumRemains && !s.needsDowntime():
+	case f.Gate == QuorumRemains && !needsDowntime(s):
 		return v.firstFailed(PodsReady, MembersReachable, LinearizableRead, MembershipMatches, NoLearners)
 	case f.Gate == TemplateSafe && onlyLosesDataFlag(s, p):
 		return v.firstFailed(ChangeSafe)
@@ -42,46 +43,48 @@ func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 		return v.firstFailed(LeaderAgreed)
 	case f.Gate == NoLearners && haveNoList:
 		return v.firstFailed(MembershipMatches)
-	case f.Gate == NoAlarms && s.AlarmsRead == Unknown:
+	case f.Gate == NoAlarms && s.AlarmsRead == snapshot.Unknown:
 		return v.firstFailed(LinearizableRead)
 	}
 	return ""
 }
 
-var needALeader = []Gate{LeaderAgreed, CaughtUp, NoAlarms}
+var needALeader = []snapshot.Gate{LeaderAgreed, CaughtUp, NoAlarms}
 
 // excusesAllMembers says that no member answers, and that the plan expects this of each, because all need a repair.
-func (v Verdict) excusesAllMembers(s Snapshot) bool {
-	return v.Get(MembersReachable).Passed && !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Reached })
+func (v Verdict) excusesAllMembers(s snapshot.Snapshot) bool {
+	return v.Get(MembersReachable).Passed && !slices.ContainsFunc(s.Members, func(m snapshot.Member) bool { return m.Reached })
 }
 
-func (v Verdict) firstFailed(gates ...Gate) Gate {
-	return lookup.First(gates, func(g Gate) bool { return !v.Get(g).Passed })
+func (v Verdict) firstFailed(gates ...snapshot.Gate) snapshot.Gate {
+	return lookup.First(gates, func(g snapshot.Gate) bool { return !v.Get(g).Passed })
 }
 
 // podExplainsSilence is false if etcd may run in the unready pod. Then the failed call may be the better evidence.
-func (s Snapshot) podExplainsSilence(i int) bool {
+func podExplainsSilence(s snapshot.Snapshot, i int) bool {
 	pod := s.Pod(i)
-	cannotRun := pod.Trouble != NoTrouble && !pod.SidecarFails
-	hasNotStarted := pod.Started.IsZero() && s.Member(i).Problem == Unreachable
+	cannotRun := pod.Trouble != snapshot.NoTrouble && !pod.SidecarFails
+	hasNotStarted := pod.Started.IsZero() && s.Member(i).Problem == snapshot.Unreachable
 	return pod.Missing() || cannotRun || hasNotStarted
 }
 
-func (s Snapshot) tooFewAnswer() bool {
-	answering := lookup.Where(s.Members, func(m Member) bool { return m.Reached })
+func tooFewAnswer(s snapshot.Snapshot) bool {
+	answering := lookup.Where(s.Members, func(m snapshot.Member) bool { return m.Reached })
 	return len(answering) < quorum.OfPods(s.Set.Replicas)
 }
 
 // needsDowntime says that QuorumRemains would fail even if all members were healthy.
-func (s Snapshot) needsDowntime() bool { return s.Set.Replicas <= 2 && !s.Limits.AllowDowntime }
+func needsDowntime(s snapshot.Snapshot) bool { return s.Set.Replicas <= 2 && !s.Limits.AllowDowntime }
 
 // onlyLosesDataFlag says that the data directory is off its volume only because etcd no longer gets the flag.
-func onlyLosesDataFlag(s Snapshot, p Plan) bool {
+func onlyLosesDataFlag(s snapshot.Snapshot, p snapshot.Plan) bool {
 	open := TemplateFindings(s).Objections()
-	if len(open) != 1 || open[0].Code != CodeDataNotPersistent {
+	if len(open) != 1 || open[0].Code != snapshot.CodeDataNotPersistent {
 		return false
 	}
-	isLost := func(c Conflict) bool { return c.Root != "" && (c.Code == CodeDataMoves || c.Kind == "data-dir") }
+	isLost := func(c snapshot.Conflict) bool {
+		return c.Root != "" && (c.Code == snapshot.CodeDataMoves || c.Kind == "data-dir")
+	}
 	return slices.ContainsFunc(podsToCompare(s, p), func(i int) bool {
 		return slices.ContainsFunc(s.Successors[i].Conflicts, isLost)
 	})

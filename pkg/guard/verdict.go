@@ -4,31 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// Plan is a planned replacement of a pod. The gates check whether it is safe.
-type Plan struct {
-	Pod       int  // index of the pod to replace; -1 to ask only about the health of the cluster
-	PodBroken bool // the pod is already down, so it need not be healthy
-	Evicts    bool // another program evicts the pod, so an object that is merely unreadable is no objection
-
-	alsoDown          PodSet
-	IgnoreUnreachable bool // only for messages, to find out whether a gate fails only because members do not answer
-}
-
-// HealthOnly is the plan to replace no pod. The gates then say only whether the cluster is
-// healthy.
-var HealthOnly = Plan{Pod: -1}
-
-// Despite returns the plan for a cluster in which these pods are down too. The others must still be a quorum.
-func (p Plan) Despite(down ...int) Plan {
-	p.alsoDown |= podSet(down...)
-	return p
-}
-
-// mayBeDown says that pod i is known to be broken, so it need not be healthy.
-func (p Plan) mayBeDown(i int) bool { return p.PodBroken && i == p.Pod || p.alsoDown&podSet(i) != 0 }
 
 // Verdict has the finding of each gate.
 type Verdict []Finding
@@ -72,7 +51,7 @@ func (v Verdict) Notes() Verdict {
 }
 
 // Only keeps the findings of the named gates.
-func (v Verdict) Only(gates ...Gate) Verdict {
+func (v Verdict) Only(gates ...snapshot.Gate) Verdict {
 	return v.where(func(f Finding) bool { return slices.Contains(gates, f.Gate) })
 }
 
@@ -82,12 +61,12 @@ func (v Verdict) For(p Purpose) Verdict {
 }
 
 // Without drops the findings of the named gates.
-func (v Verdict) Without(gates ...Gate) Verdict {
+func (v Verdict) Without(gates ...snapshot.Gate) Verdict {
 	return v.where(func(f Finding) bool { return !slices.Contains(gates, f.Gate) })
 }
 
 // Get is the finding of one gate.
-func (v Verdict) Get(g Gate) Finding {
+func (v Verdict) Get(g snapshot.Gate) Finding {
 	if f := lookup.Find(v, func(f Finding) bool { return f.Gate == g }); f != nil {
 		return *f
 	}
@@ -95,10 +74,10 @@ func (v Verdict) Get(g Gate) Finding {
 }
 
 // notEvaluated is the finding of a gate that was not evaluated. Such a gate does not pass.
-func notEvaluated(g Gate) Finding { return Finding{Gate: g, Measured: "not evaluated"} }
+func notEvaluated(g snapshot.Gate) Finding { return Finding{Gate: g, Measured: "not evaluated"} }
 
 // Judge evaluates every gate, to find out whether the planned step is safe.
-func Judge(s Snapshot, p Plan) Verdict {
+func Judge(s snapshot.Snapshot, p snapshot.Plan) Verdict {
 	v := make(Verdict, 0, len(checks))
 	for _, c := range checks {
 		v = append(v, c.judge(s, p))
@@ -119,7 +98,7 @@ func Judge(s Snapshot, p Plan) Verdict {
 }
 
 // JudgeGate evaluates one gate, for decisions that depend only on that gate.
-func JudgeGate(g Gate, s Snapshot, p Plan) Finding {
+func JudgeGate(g snapshot.Gate, s snapshot.Snapshot, p snapshot.Plan) Finding {
 	if c := lookup.Find(checks, func(c GateInfo) bool { return c.Gate == g }); c != nil {
 		return c.judge(s, p)
 	}
@@ -127,11 +106,11 @@ func JudgeGate(g Gate, s Snapshot, p Plan) Finding {
 }
 
 // judge evaluates the gate. If it fails but is soft, the user's override can still allow the step.
-func (c GateInfo) judge(s Snapshot, p Plan) Finding {
+func (c GateInfo) judge(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	f := c.test(s, p)
-	f.Gate, f.Code, f.sets = c.Gate, cmp.Or(f.Code, Code(c.Gate)), c.Sets
+	f.Gate, f.Code, f.sets = c.Gate, cmp.Or(f.Code, snapshot.Code(c.Gate)), c.Sets
 	if !f.Passed {
-		subject := Subject{Set: s.Set}
+		subject := advice.Subject{Set: s.Set}
 		if pods := f.Pods.Indexes(); len(pods) > 0 {
 			subject.Pod = s.Set.PodName(pods[0])
 		}

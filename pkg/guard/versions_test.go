@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestParseVersionAgreesWithTheLibrary(t *testing.T) {
@@ -11,11 +13,11 @@ func TestParseVersionAgreesWithTheLibrary(t *testing.T) {
 	for _, major := range parts {
 		for _, minor := range parts {
 			for _, patch := range parts {
-				text, want := major+"."+minor+"."+patch, Version{}
+				text, want := major+"."+minor+"."+patch, snapshot.Version{}
 				if v, err := version.ParseSemantic(text); err == nil {
-					want = Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
+					want = snapshot.Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
 				}
-				if got := ParseVersion(text); got != want {
+				if got := snapshot.ParseVersion(text); got != want {
 					t.Errorf("%q: %v, want %v", text, got, want)
 				}
 			}

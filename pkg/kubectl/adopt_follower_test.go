@@ -14,10 +14,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // manifestOwner edits manifests as the words of adopt say.
@@ -116,9 +116,9 @@ func (o *manifestOwner) checkPlan(before string, unsolved []check.Finding) {
 }
 
 // changeNoManifest are the findings whose remedy is a look, another input, a permission, or a new cluster.
-var changeNoManifest = []guard.Code{
+var changeNoManifest = []snapshot.Code{
 	"ObjectsNotInFiles", "SettingsNotInFiles", "RightNeeded", "ConditionalRestartRisk", "CredentialsInvalid",
-	"ConfigInvalid", "NoPeers", "VersionTooOld", guard.CodeDataNotPersistent,
+	"ConfigInvalid", "NoPeers", "VersionTooOld", snapshot.CodeDataNotPersistent,
 }
 
 func (o *manifestOwner) follows(f check.Finding) {
@@ -146,7 +146,7 @@ func (o *manifestOwner) follows(f check.Finding) {
 	case says("remove this setting"):
 		etcd.Args = slices.DeleteFunc(etcd.Args, func(flag string) bool { return strings.Contains(f.What, flag) })
 	case says("remove it from the pod template"):
-		delete(o.set.Spec.Template.Labels, events.LabelManaged)
+		delete(o.set.Spec.Template.Labels, keys.LabelManaged)
 	case says("bitnamilegacy"):
 		etcd.Image = named(`([\w./]*bitnamilegacy/[\w.:-]*\w)`)
 	case says("upgrade to etcd 3.3"):
@@ -160,7 +160,7 @@ func (o *manifestOwner) follows(f check.Finding) {
 	case says("write allowDowntime: true"):
 		name := named(`of ConfigMap ([\w-]+)`)
 		o.adds("v1", "ConfigMap", name, "data: {config.yaml: 'allowDowntime: true'}")
-		o.merges("metadata: {annotations: {" + events.AnnotationConfig + ": " + name + "}}")
+		o.merges("metadata: {annotations: {" + keys.AnnotationConfig + ": " + name + "}}")
 	case says("set maxUnavailable: 1 in the PodDisruptionBudget"):
 		o.others = regexp.MustCompile(`minAvailable: [\d%"]+`).ReplaceAllString(o.others, "maxUnavailable: 1")
 	}

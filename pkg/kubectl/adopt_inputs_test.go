@@ -14,7 +14,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -32,7 +32,7 @@ func TestAdoptNamesMistakesInManifests(t *testing.T) {
 	for name, c := range map[string]struct {
 		manifests string
 		exit      int
-		code      guard.Code // of a finding
+		code      snapshot.Code // of a finding
 	}{
 		"a wave in words":         {with("annotations: {etcdroll.dev/wave: last}"), plugin.ExitStop, "AnnotationInvalid"},
 		"a fraction as priority":  {with("annotations: {etcdroll.dev/priority: '1.5'}"), plugin.ExitStop, "AnnotationInvalid"},
@@ -61,7 +61,7 @@ func TestAdoptNamesMistakesInManifests(t *testing.T) {
 			exit, failure := cluster.run(t, "adopt", "-R", "-f", "-", "-o", "json")
 			var reports []struct{ Findings []check.Finding }
 			_ = json.Unmarshal(cluster.out.Bytes(), &reports) // a refusal prints none
-			var codes []guard.Code
+			var codes []snapshot.Code
 			text := failure
 			for _, r := range reports {
 				for _, f := range r.Findings {

@@ -8,9 +8,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func TestAnAdoptionFitsOneScreenAndLosesNoFinding(t *testing.T) {
@@ -18,7 +18,7 @@ func TestAnAdoptionFitsOneScreenAndLosesNoFinding(t *testing.T) {
 		"two warnings": func(*appsv1.StatefulSet) {},
 		"five warnings": func(set *appsv1.StatefulSet) {
 			pod := &set.Spec.Template
-			pod.Labels[events.LabelManaged] = "true"
+			pod.Labels[keys.LabelManaged] = "true"
 			pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{}
 			pod.Spec.Containers[0].LivenessProbe.Exec = &corev1.ExecAction{Command: strings.Fields("etcdctl endpoint health")}
 			pod.Spec.Containers[0].Image = "bitnami/etcd:3.6.16"

@@ -18,9 +18,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -64,7 +64,7 @@ func clusterWithOneMember(set *appsv1.StatefulSet, more ...runtime.Object) *test
 	cluster := clusterWithEtcdroll(set, more...)
 	m := cluster.members[0]
 	m.Leader, m.Peers = m.ID, m.Peers[:1]
-	cluster.members = []guard.Member{m}
+	cluster.members = []snapshot.Member{m}
 	return cluster
 }
 
@@ -105,7 +105,7 @@ func TestAdoptChangesAStatefulSetThatIsReady(t *testing.T) {
 	if code, text := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if set := cluster.getStatefulSet(t); *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 || set.Labels[events.LabelManaged] != "true" {
+	if set := cluster.getStatefulSet(t); *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 || set.Labels[keys.LabelManaged] != "true" {
 		t.Errorf("partition %d, labels %v", *set.Spec.UpdateStrategy.RollingUpdate.Partition, set.Labels)
 	}
 	wantOutput(t, "adopt-ready", cluster.out.String())
@@ -175,22 +175,22 @@ func TestTheConfigurationIsCheckedBeforeItIsCreated(t *testing.T) {
 		t.Fatal(text)
 	}
 	m, err := cluster.client.CoreV1().ConfigMaps("db").Get(t.Context(), "etcd-etcdroll", metav1.GetOptions{})
-	if err != nil || m.Data["config.yaml"] != "cooldownSeconds: 10\n" || cluster.getStatefulSet(t).Annotations[events.AnnotationConfig] != m.Name {
+	if err != nil || m.Data["config.yaml"] != "cooldownSeconds: 10\n" || cluster.getStatefulSet(t).Annotations[keys.AnnotationConfig] != m.Name {
 		t.Errorf("%v: %v, annotations %v", err, m.Data, cluster.getStatefulSet(t).Annotations)
 	}
 }
 
 func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 	oneSilent := clusterWithEtcdroll(unmanagedStatefulSet())
-	oneSilent.members[1] = guard.Member{Detail: "connection refused"}
+	oneSilent.members[1] = snapshot.Member{Detail: "connection refused"}
 	withoutTLS := clusterWithEtcdroll(unmanagedStatefulSet())
-	withoutTLS.members[1] = guard.Member{Detail: "if etcd serves plain HTTP, set tls.enabled to false", Setting: guard.Setting{Key: "tls.enabled", Value: "false"}}
+	withoutTLS.members[1] = snapshot.Member{Detail: "if etcd serves plain HTTP, set tls.enabled to false", Setting: snapshot.Setting{Key: "tls.enabled", Value: "false"}}
 	for name, cluster := range map[string]*testCluster{
 		"no replicas":            clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.Replicas = 0 })),
 		"a member is silent":     oneSilent,
 		"a member has no TLS":    withoutTLS,
 		"the data does not last": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Spec.VolumeClaimTemplates = nil })),
-		"a ConfigMap names a Secret of others": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "tuned"} }),
+		"a ConfigMap names a Secret of others": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationConfig: "tuned"} }),
 			&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "tuned"}, Data: map[string]string{"config.yaml": "auth: {secretName: user}"}},
 			&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "user"}}),
 		"no container runs etcd": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
@@ -212,7 +212,7 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 
 func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
-	cluster.members = slices.Repeat([]guard.Member{{Detail: "connection refused"}}, 3)
+	cluster.members = slices.Repeat([]snapshot.Member{{Detail: "connection refused"}}, 3)
 	code, _ := cluster.run(t, "adopt", "etcd")
 	if text := cluster.out.String(); code != plugin.ExitStop || strings.Count(text, "  problem: ") != 1 {
 		t.Errorf("exit code %d:\n%s", code, text)
@@ -222,7 +222,7 @@ func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
 // Each case has one problem that commands can fix. The golden file has these commands.
 func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 	twoPods := intstr.FromInt32(2)
-	usesConfigMap := func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "tuned"} }
+	usesConfigMap := func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationConfig: "tuned"} }
 	configMap := func(text string) runtime.Object {
 		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "tuned"}, Data: map[string]string{"config.yaml": text}}
 	}
@@ -250,7 +250,7 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 		})), nil},
 		{"a budget without any disruption", clusterWithEtcdroll(unmanagedStatefulSet(), allowsNothing), nil},
 		{"in the middle of an update", newTestCluster(append(onePodMissing, installationIn("db")...)...), nil},
-		{"paused", clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationPaused: "true"} })), nil},
+		{"paused", clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationPaused: "true"} })), nil},
 	} {
 		setRollFnRights(c.cluster, denied) // matters only if the StatefulSet uses a Secret or the strategy OnDelete
 		if code, _ := c.cluster.run(t, append([]string{"adopt", "etcd"}, c.args...)...); code != plugin.ExitCommands || writes(c.cluster) != 0 {
@@ -268,8 +268,8 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 // This StatefulSet has problems that do not prevent a rollout. The golden file has the warning for each.
 func TestAdoptWarnsAboutTheTemplate(t *testing.T) {
 	set := unmanagedStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
-		*s.Spec.UpdateStrategy.RollingUpdate.Partition = 3   // so no pod has the changed template yet
-		s.Spec.Template.Labels[events.LabelManaged] = "true" // only the StatefulSet itself needs this label
+		*s.Spec.UpdateStrategy.RollingUpdate.Partition = 3 // so no pod has the changed template yet
+		s.Spec.Template.Labels[keys.LabelManaged] = "true" // only the StatefulSet itself needs this label
 		etcd := &s.Spec.Template.Spec.Containers[0]
 		etcd.Image = "docker.io/bitnami/etcd:3.6.16" // Docker Hub no longer has this image
 		etcd.ReadinessProbe = nil                    // so the pod is Ready before etcd answers

@@ -10,9 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func TestAdoptWarnsOfAWebhookThatIsInstalledAndDoesNotAnswer(t *testing.T) {
@@ -22,7 +22,7 @@ func TestAdoptWarnsOfAWebhookThatIsInstalledAndDoesNotAnswer(t *testing.T) {
 		answer           []string
 		err              error
 	}{
-		"it answers":                        {installed: true, answer: []string{events.EvictionNotGuarded}},
+		"it answers":                        {installed: true, answer: []string{keys.EvictionNotGuarded}},
 		"it is silent":                      {installed: true, warns: true},
 		"only another webhook answers":      {installed: true, answer: []string{"mind the policy"}, warns: true},
 		"it is silent, and a budget spent":  {installed: true, err: apierrors.NewTooManyRequests("budget", 0), warns: true},
@@ -59,7 +59,7 @@ func TestAWebhookThatOnlyAnswersSatisfiesNeitherDoctorNorRestart(t *testing.T) {
 		if !dryRun {
 			t.Fatalf("%s is evicted without a review", pod.Name)
 		}
-		return []string{events.EvictionNotGuarded}, nil
+		return []string{keys.EvictionNotGuarded}, nil
 	}
 	_, findings := findingsOf(t, cluster, "doctor")
 	wantFinding(t, ofCheck(findings, "Evictions"), "EvictionNotReviewed")

@@ -7,16 +7,16 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 // drained is a converged StatefulSet for which the function has allowed the eviction of etcd-2.
 func drained(set *appsv1.StatefulSet) {
 	markConverged(set)
-	set.Annotations[events.AnnotationHistory] = `[{"target":"` + oldRevision + `","started":"2026-11-29T11:00:00Z","finished":"2026-11-29T11:00:00Z"}]`
-	set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":10,"target":"` + oldRevision + `","started":"2026-11-30T11:59:30Z",` +
+	set.Annotations[keys.AnnotationHistory] = `[{"target":"` + oldRevision + `","started":"2026-11-29T11:00:00Z","finished":"2026-11-29T11:00:00Z"}]`
+	set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":10,"target":"` + oldRevision + `","started":"2026-11-30T11:59:30Z",` +
 		`"everConverged":true,"eviction":{"index":2,"podUID":"uid-before","at":"2026-11-30T11:59:30Z","allowed":"r"}}`
 }
 
@@ -26,10 +26,10 @@ func TestADrainIsNoRollout(t *testing.T) {
 	healthy, shown := c.members[2], ""
 	for _, stage := range []struct {
 		pod    *corev1.Pod
-		member guard.Member
+		member snapshot.Member
 	}{
-		{newPod(2, oldRevision, justCreated, asksForTheNewPool), guard.Member{Problem: guard.Unreachable}},
-		{newPod(2, oldRevision, beingSetUp), guard.Member{Problem: guard.Unreachable}},
+		{newPod(2, oldRevision, justCreated, asksForTheNewPool), snapshot.Member{Problem: snapshot.Unreachable}},
+		{newPod(2, oldRevision, beingSetUp), snapshot.Member{Problem: snapshot.Unreachable}},
 		{newPod(2, oldRevision), healthy},
 	} {
 		if err := c.client.Tracker().Update(corev1.SchemeGroupVersion.WithResource("pods"), stage.pod, "db"); err != nil {

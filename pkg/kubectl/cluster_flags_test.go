@@ -7,7 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 var kubectlCommand = regexp.MustCompile(`kubectl( etcdroll)? `)
@@ -19,9 +19,9 @@ func TestPrintedCommandsHaveTheFlagsOfTheCluster(t *testing.T) {
 	const wantFlags = `--kubeconfig='two.yaml' --context='it'\''s staging' ` // quoted for the shell
 	haltedWithCommand := func(s *appsv1.StatefulSet) {
 		markHalted(s)
-		s.Annotations[events.AnnotationMessage] = "a hook has failed; run: kubectl -n db logs job/backup"
+		s.Annotations[keys.AnnotationMessage] = "a hook has failed; run: kubectl -n db logs job/backup"
 	}
-	event := testEvent("a", "Halted", events.ReportingController, uid, "Warning")
+	event := testEvent("a", "Halted", keys.ReportingController, uid, "Warning")
 	event.Message = "Halted: run: kubectl -n db logs job/backup"
 	for _, c := range []struct {
 		set  *appsv1.StatefulSet

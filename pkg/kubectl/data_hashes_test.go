@@ -8,10 +8,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func (w *dataWorld) expectsHashes(after string, want [5]int) {
@@ -75,19 +75,19 @@ func TestStatusHashesIfRevisionsContradict(t *testing.T) {
 // Case ET-16 in test/cases.
 func TestResumeForgetsOnlyADifferenceThatTheStatusShows(t *testing.T) {
 	remembers := func(s *appsv1.StatefulSet) {
-		record, _ := json.Marshal(roll.Record{
+		record, _ := json.Marshal(rollout.Record{
 			UID: "uid-set", Seq: 7, Target: newRevision, BlockedBy: []string{"RevisionsConsistent"},
-			Mismatch: roll.Mismatch{Pods: [2]int{0, 2}, Members: [2]guard.ID{memberID(0), memberID(2)}, Seq: 5, Confirmed: true},
+			Mismatch: rollout.Mismatch{Pods: [2]int{0, 2}, Members: [2]snapshot.ID{memberID(0), memberID(2)}, Seq: 5, Confirmed: true},
 		})
-		s.Annotations[events.AnnotationRollout] = string(record)
+		s.Annotations[keys.AnnotationRollout] = string(record)
 	}
 	isBlocked := func(s *appsv1.StatefulSet) {
 		changeTemplate(s)
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", "DataMismatch"
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Blocked", "DataMismatch"
 	}
 	isHeld := func(s *appsv1.StatefulSet) {
 		changeTemplate(s)
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Pending", "WaitingForWindow"
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Pending", "WaitingForWindow"
 	}
 	for name, test := range map[string]struct {
 		set   *appsv1.StatefulSet
@@ -104,7 +104,7 @@ func TestResumeForgetsOnlyADifferenceThatTheStatusShows(t *testing.T) {
 		}
 		code, text := c.run(t, "resume", "etcd")
 		text += c.out.String()
-		token, forgets := c.getStatefulSet(t).Annotations[events.AnnotationResume], name == "blocked by it"
+		token, forgets := c.getStatefulSet(t).Annotations[keys.AnnotationResume], name == "blocked by it"
 		saysSo := strings.Contains(text, "forgets that etcd-0 and etcd-2 had different data")
 		writesToken := strings.HasPrefix(token, test.token) && strings.HasPrefix(token, "mismatch") == forgets
 		if code != plugin.ExitDone || !writesToken || saysSo != forgets {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // A mishap is a fault, or a piece of work by hand, at one place.
@@ -123,9 +123,9 @@ func TestFollowingTheAdviceNeverDeletesTheLastGoodCopy(t *testing.T) {
 					switch {
 					case strings.Contains(f.Command, "replace-member") && !w.personObjects(f):
 						w.types(f.Command + " --yes")
-					case strings.HasSuffix(f.Command, events.AnnotationReplacing+"-"):
+					case strings.HasSuffix(f.Command, keys.AnnotationReplacing+"-"):
 						set := w.getStatefulSet(t)
-						delete(set.Annotations, events.AnnotationReplacing)
+						delete(set.Annotations, keys.AnnotationReplacing)
 						w.updateStatefulSet(t, set)
 					case f.Command == "etcdctl alarm disarm":
 						w.alarms = nil

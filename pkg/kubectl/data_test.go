@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const replaceSecond = "replace-member etcd etcd-1 --yes"
@@ -260,7 +260,7 @@ func TestAVolumeOnACordonedNodeIsNotLost(t *testing.T) {
 
 func TestMembersWithoutAPodAreNamed(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
-		w.list = append(w.list, guard.Peer{ID: 0xb3, Name: "etcd-3", URLs: peerURL(3)}, guard.Peer{ID: 0xb4, URLs: peerURL(4)})
+		w.list = append(w.list, snapshot.Peer{ID: 0xb3, Name: "etcd-3", URLs: peerURL(3)}, snapshot.Peer{ID: 0xb4, URLs: peerURL(4)})
 		w.expects("status etcd", 0, "etcd-3 is in", peerURL(4), "etcdctl member remove b3")
 		w.remove(4)
 		w.remove(1)

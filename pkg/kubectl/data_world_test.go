@@ -24,13 +24,13 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // disk is what a volume really holds. The zero value is empty.
 type disk struct {
-	member     guard.ID
+	member     snapshot.ID
 	history    int // 0 has the user's writes
 	revision   int64
 	rot        int  // 0 if no byte has changed
@@ -57,7 +57,7 @@ type dataWorld struct {
 	testMembers
 	t       *testing.T
 	places  []place
-	list    []guard.Peer
+	list    []snapshot.Peer
 	leader  int // -1 without a quorum
 	version string
 	serial  int
@@ -123,16 +123,16 @@ func volumeOnNode(node string) *corev1.PersistentVolume {
 
 func (w *dataWorld) next() int { w.serial++; return w.serial }
 
-func (w *dataWorld) entry(i int) *guard.Peer {
-	return lookup.Find(w.list, func(p guard.Peer) bool { return p.URLs == peerURL(i) })
+func (w *dataWorld) entry(i int) *snapshot.Peer {
+	return lookup.Find(w.list, func(p snapshot.Peer) bool { return p.URLs == peerURL(i) })
 }
 
 func (w *dataWorld) remove(i int) {
-	w.list = slices.DeleteFunc(w.list, func(p guard.Peer) bool { return p.URLs == peerURL(i) })
+	w.list = slices.DeleteFunc(w.list, func(p snapshot.Peer) bool { return p.URLs == peerURL(i) })
 }
 
 func (w *dataWorld) add(url string, learner bool) {
-	w.list = append(w.list, guard.Peer{ID: guard.ID(w.next()), URLs: url, Learner: learner})
+	w.list = append(w.list, snapshot.Peer{ID: snapshot.ID(w.next()), URLs: url, Learner: learner})
 }
 
 func (w *dataWorld) repairByHand(i int) {
@@ -142,8 +142,8 @@ func (w *dataWorld) repairByHand(i int) {
 	w.settle()
 }
 
-func (w *dataWorld) raiseAlarm(id guard.ID) {
-	w.alarms = append(w.alarms, guard.Alarm{Member: id, Kind: guard.AlarmCorrupt, Text: "CORRUPT"})
+func (w *dataWorld) raiseAlarm(id snapshot.ID) {
+	w.alarms = append(w.alarms, snapshot.Alarm{Member: id, Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"})
 }
 
 // log is that of a member that does not run, or "".
@@ -173,7 +173,7 @@ func (w *dataWorld) settle() {
 			voting = append(voting, i)
 		}
 	}
-	voters := slices.DeleteFunc(slices.Clone(w.list), func(p guard.Peer) bool { return p.Learner })
+	voters := slices.DeleteFunc(slices.Clone(w.list), func(p snapshot.Peer) bool { return p.Learner })
 	if len(voting) <= len(voters)/2 {
 		w.leader = -1
 		return
@@ -293,35 +293,35 @@ func (w *dataWorld) goodCopies() int {
 }
 
 func (w *dataWorld) Probe(context.Context, []etcd.Endpoint, etcd.Credentials) etcd.Reading {
-	r := etcd.Reading{Commit: 100, Auth: guard.No, AlarmsRead: guard.Yes, Alarms: slices.Clone(w.alarms)}
+	r := etcd.Reading{Commit: 100, Auth: snapshot.No, AlarmsRead: snapshot.Yes, Alarms: slices.Clone(w.alarms)}
 	for i, p := range w.places {
-		at := guard.Sample{Applied: 100, Revision: p.revision}
-		m := guard.Member{Reached: true, ID: p.member, Cluster: 77, Term: 5, Version: w.version, First: at, Last: at, Peers: slices.Clone(w.list)}
+		at := snapshot.Sample{Applied: 100, Revision: p.revision}
+		m := snapshot.Member{Reached: true, ID: p.member, Cluster: 77, Term: 5, Version: w.version, First: at, Last: at, Peers: slices.Clone(w.list)}
 		switch {
 		case w.log(i) != "":
-			m = guard.Member{Problem: guard.Unreachable}
+			m = snapshot.Member{Problem: snapshot.Unreachable}
 		case p.alone:
-			m.Cluster += guard.ID(p.history) // --force-new-cluster keeps the ID
-			m.Leader, m.Read, m.Peers = m.ID, guard.Yes, []guard.Peer{{ID: m.ID, URLs: peerURL(i)}}
+			m.Cluster += snapshot.ID(p.history) // --force-new-cluster keeps the ID
+			m.Leader, m.Read, m.Peers = m.ID, snapshot.Yes, []snapshot.Peer{{ID: m.ID, URLs: peerURL(i)}}
 		case w.leader < 0:
 		case w.entry(i).Learner:
 			m.Leader, m.Learner, m.Peers = w.places[w.leader].member, true, nil
 		default:
-			m.Leader, m.Read = w.places[w.leader].member, guard.Yes
+			m.Leader, m.Read = w.places[w.leader].member, snapshot.Yes
 		}
 		r.Members = append(r.Members, m)
 	}
 	return r
 }
 
-func (w *dataWorld) Hashes(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) map[guard.ID]etcd.Hash {
+func (w *dataWorld) Hashes(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) map[snapshot.ID]snapshot.Hash {
 	defer w.afterHash()
 	w.hashed++
-	hashes := map[guard.ID]etcd.Hash{}
+	hashes := map[snapshot.ID]snapshot.Hash{}
 	for _, e := range endpoints {
 		w.hashesOf[e.Index]++
 		p := w.places[e.Index]
-		h := etcd.Hash{Revision: p.revision, Keys: int64(p.history)}
+		h := snapshot.Hash{Revision: p.revision, Keys: int64(p.history)}
 		if w.hashesFail {
 			h.Compacted = int64(e.Index)
 		}
@@ -342,12 +342,14 @@ func (w *dataWorld) Administer(_ context.Context, e etcd.Endpoint, _ etcd.Creden
 		}
 	}
 	defer w.changed()
-	has := func(id uint64) func(guard.Peer) bool { return func(p guard.Peer) bool { return p.ID == guard.ID(id) } }
+	has := func(id uint64) func(snapshot.Peer) bool {
+		return func(p snapshot.Peer) bool { return p.ID == snapshot.ID(id) }
+	}
 	switch r := request.(type) {
 	case *pb.MoveLeaderRequest:
-		w.leader = slices.IndexFunc(w.places, func(p place) bool { return p.member == guard.ID(r.TargetID) })
+		w.leader = slices.IndexFunc(w.places, func(p place) bool { return p.member == snapshot.ID(r.TargetID) })
 	case *pb.MemberRemoveRequest:
-		if w.places[w.leader].member == guard.ID(r.ID) {
+		if w.places[w.leader].member == snapshot.ID(r.ID) {
 			w.t.Error("the removal of the leader causes an election")
 		}
 		w.list = slices.DeleteFunc(w.list, has(r.ID))
@@ -356,7 +358,7 @@ func (w *dataWorld) Administer(_ context.Context, e etcd.Endpoint, _ etcd.Creden
 	case *pb.MemberPromoteRequest:
 		lookup.Find(w.list, has(r.ID)).Learner = false
 	case *pb.AlarmRequest:
-		w.alarms = slices.DeleteFunc(w.alarms, func(a guard.Alarm) bool { return a.Member == guard.ID(r.MemberID) })
+		w.alarms = slices.DeleteFunc(w.alarms, func(a snapshot.Alarm) bool { return a.Member == snapshot.ID(r.MemberID) })
 	}
 	return nil
 }
@@ -367,7 +369,7 @@ func (w *dataWorld) types(line string) (int, string) {
 	w.out.Reset()
 	cli := w.cli()
 	cluster, _ := cli.Connect()
-	cluster.Members = func(guard.Limits) members.API { return w }
+	cluster.Members = func(snapshot.Limits) members.API { return w }
 	cli.Connect = func() (*plugin.Cluster, error) { return cluster, nil }
 	ctx, cancel := context.WithTimeout(w.t.Context(), 15500*time.Millisecond) // between two looks of replace-member
 	defer cancel()

@@ -12,9 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -66,10 +67,10 @@ func everyOutput(t *testing.T, c *testCluster) (all string) {
 }
 
 func storedMessage(t *testing.T, c *testCluster) string {
-	return c.getStatefulSet(t).Annotations[events.AnnotationMessage]
+	return c.getStatefulSet(t).Annotations[keys.AnnotationMessage]
 }
 
-var givesNoAnswer = guard.Member{Problem: guard.TimedOut, Detail: "no answer"}
+var givesNoAnswer = snapshot.Member{Problem: snapshot.TimedOut, Detail: "no answer"}
 
 // Only the function cannot reach etcd-1. Then etcd-0 crashes, before the function's next check.
 // Case SS-50 in test/cases.
@@ -86,7 +87,7 @@ func TestAStoredCommandIsJudgedAgain(t *testing.T) {
 		t.Errorf("offers to delete a member that the command itself sees serving:\n%s", out)
 	}
 	c.updatePod(t, newPod(0, oldRevision, crashing(1, "panic: odd")))
-	c.members[0], c.members[1] = guard.Member{Problem: guard.Unreachable}, givesNoAnswer
+	c.members[0], c.members[1] = snapshot.Member{Problem: snapshot.Unreachable}, givesNoAnswer
 	if out := everyOutput(t, c); strings.Contains(out, "delete pod etcd-1") {
 		t.Errorf("offers to delete a member whose vote the last other one needs:\n%s", out)
 	}
@@ -96,7 +97,7 @@ func TestAStoredCommandIsJudgedAgain(t *testing.T) {
 func TestAHaltThatAsksForADeletionShowsItWithoutARisk(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markConverged),
 		newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision, crashing(1, "panic: odd")))
-	c.members[2] = guard.Member{Problem: guard.Unreachable}
+	c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 	c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
 	functionChecks(t, c, 3)
 	wantOutput(t, "status-delete-needed", outputOf(t, c, "status", "etcd"))
@@ -127,7 +128,7 @@ func TestNoCommandDeletesAPodBeforeTheVolumeOfItsDeletedClaimIsRetained(t *testi
 		}
 		c := newTestCluster(objects...)
 		for i := range c.members {
-			c.members[i] = guard.Member{Problem: guard.Unreachable}
+			c.members[i] = snapshot.Member{Problem: snapshot.Unreachable}
 		}
 		functionChecks(t, c, 12)
 		if message := storedMessage(t, c); strings.Contains(message, "delete pod") {
@@ -187,7 +188,7 @@ func TestARebindIsOfferedOnlyForAVolumeThatCanBeBound(t *testing.T) {
 func TestADeletedClaimIsShownBesideAnyOtherFault(t *testing.T) {
 	c := newTestCluster(append(deletedClaim("etcd-0", "Retain"), newStatefulSet(markConverged),
 		newPod(0, oldRevision, mountsItsClaim), newPod(1, oldRevision, crashing(1, "panic: odd")), newPod(2, oldRevision))...)
-	c.members[1] = guard.Member{Problem: guard.Unreachable}
+	c.members[1] = snapshot.Member{Problem: snapshot.Unreachable}
 	if out := everyOutput(t, c); strings.Contains(out, "delete pod") || !strings.Contains(outputOf(t, c, "status", "etcd"), "data-etcd-0") {
 		t.Error(out)
 	}
@@ -200,7 +201,7 @@ func TestRestartEvictsNoPodWhoseClaimIsBeingDeleted(t *testing.T) {
 		if !dryRun {
 			t.Fatal("evicted")
 		}
-		return []string{events.EvictionReviewed}, nil
+		return []string{keys.EvictionReviewed}, nil
 	}
 	if code, failure := c.run(t, "restart", "etcd", "etcd-0"); code != 1 || !strings.Contains(failure, "data-etcd-0") {
 		t.Errorf("exit code %d: %s", code, failure)
@@ -237,7 +238,7 @@ func TestNoOutputOffersToRestartAMemberThatDefragments(t *testing.T) {
 
 // Case SS-50 in test/cases.
 func TestAResumeNamesThePodThatItsClaimKeepsFromTheRollout(t *testing.T) {
-	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
+	paused := func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }
 	for name, c := range map[string]struct {
 		policy   corev1.PersistentVolumeReclaimPolicy
 		revision string
@@ -250,7 +251,7 @@ func TestAResumeNamesThePodThatItsClaimKeepsFromTheRollout(t *testing.T) {
 		cluster := newTestCluster(append(deletedClaim("etcd-2", c.policy), newStatefulSet(markConverged, changeTemplate, paused),
 			newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, c.revision, mountsItsClaim))...)
 		code, failure := cluster.run(t, "resume", "etcd")
-		staysPaused, said := events.IsPaused(cluster.getStatefulSet(t).Annotations), cluster.out.String()+failure
+		staysPaused, said := keys.IsPaused(cluster.getStatefulSet(t).Annotations), cluster.out.String()+failure
 		if code != 0 || staysPaused || strings.Contains(said, "data-etcd-2") != c.isNamed {
 			t.Errorf("%s: exit code %d, paused %t: %s", name, code, staysPaused, said)
 		}

@@ -13,23 +13,23 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/disarm"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 // DisarmNoSpace fails at the members that have a Detail.
-func (m testMembers) DisarmNoSpace(_ context.Context, e etcd.Endpoint, who etcd.Credentials, raisedBy guard.ID) error {
+func (m testMembers) DisarmNoSpace(_ context.Context, e etcd.Endpoint, who etcd.Credentials, raisedBy snapshot.ID) error {
 	m.askedAs = append(m.askedAs, who)
 	if member := m.members[e.Index]; member.Detail != "" {
 		return errors.New(member.Detail)
 	}
-	m.alarms = slices.DeleteFunc(m.alarms, func(a guard.Alarm) bool { return a == noSpace(raisedBy) })
+	m.alarms = slices.DeleteFunc(m.alarms, func(a snapshot.Alarm) bool { return a == noSpace(raisedBy) })
 	return nil
 }
 
-func noSpace(id guard.ID) guard.Alarm {
-	return guard.Alarm{Member: id, Kind: guard.AlarmNoSpace, Text: "NOSPACE"}
+func noSpace(id snapshot.ID) snapshot.Alarm {
+	return snapshot.Alarm{Member: id, Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}
 }
 
 func notReady(pod *corev1.Pod) { pod.Status.Conditions[0].Status = corev1.ConditionFalse }
@@ -41,12 +41,12 @@ func newFullCluster() *testCluster {
 		container.Args = append(container.Args, "--quota-backend-bytes=8589934592")
 	})
 	c := newTestCluster(set, newPod(0, oldRevision, notReady), newPod(1, oldRevision, notReady), newPod(2, oldRevision, notReady))
-	c.alarms = []guard.Alarm{noSpace(memberID(0)), noSpace(memberID(2))}
+	c.alarms = []snapshot.Alarm{noSpace(memberID(0)), noSpace(memberID(2))}
 	return c
 }
 
 func TestDisarmSaysWhatItDid(t *testing.T) {
-	corrupt := guard.Alarm{Member: memberID(1), Kind: guard.AlarmCorrupt, Text: "CORRUPT"}
+	corrupt := snapshot.Alarm{Member: memberID(1), Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"}
 	for name, c := range map[string]struct {
 		change     func(*testCluster)
 		code, left int
@@ -54,7 +54,7 @@ func TestDisarmSaysWhatItDid(t *testing.T) {
 		"all members have room": {change: func(*testCluster) {}},
 		"no alarm":              {change: func(c *testCluster) { c.alarms = nil }},
 		"also CORRUPT":          {change: func(c *testCluster) { c.alarms = append(c.alarms, corrupt) }, left: 1},
-		"a member is down":      {change: func(c *testCluster) { c.members[0] = guard.Member{} }},
+		"a member is down":      {change: func(c *testCluster) { c.members[0] = snapshot.Member{} }},
 		"one member fails":      {change: func(c *testCluster) { c.members[0].Detail = "Alarm: request timed out" }},
 		"members are still full": {change: func(c *testCluster) {
 			c.members[0].DBSize, c.members[1].DBSize = 2<<30, 2000<<20
@@ -66,7 +66,7 @@ func TestDisarmSaysWhatItDid(t *testing.T) {
 			}
 		}},
 		"no member answers": {code: plugin.ExitError, left: 2, change: func(c *testCluster) {
-			c.members = slices.Repeat([]guard.Member{{Problem: guard.Unreachable, Detail: "connect: connection refused"}}, 3)
+			c.members = slices.Repeat([]snapshot.Member{{Problem: snapshot.Unreachable, Detail: "connect: connection refused"}}, 3)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -81,7 +81,7 @@ func TestDisarmSaysWhatItDid(t *testing.T) {
 }
 
 func TestTheRealClientOfThePluginCanDisarm(t *testing.T) {
-	if _, ok := reach.NewConnector(reach.ViaAuto, nil).Members(guard.Limits{}).(disarm.NoSpaceAPI); !ok {
+	if _, ok := reach.NewConnector(reach.ViaAuto, nil).Members(snapshot.Limits{}).(disarm.NoSpaceAPI); !ok {
 		t.Error("it lacks DisarmNoSpace")
 	}
 }

@@ -19,10 +19,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -79,7 +79,7 @@ func (c *testCluster) answerDryRuns(t *testing.T, reviewed bool, err error) *[]s
 		}
 		tried = append(tried, pod.Name)
 		if reviewed {
-			return []string{events.EvictionReviewed}, err
+			return []string{keys.EvictionReviewed}, err
 		}
 		return nil, err
 	}

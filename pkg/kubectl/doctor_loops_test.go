@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestDoctorNamesARevisionThatKubernetesKeepsResetting(t *testing.T) {
 	cluster := doctorCluster(func(installed *installedObjects) {
 		set := installed.set
 		set.Status.CurrentRevision, set.Status.UpdateRevision = "etcd-new", "etcd-new"
-		set.Annotations[events.AnnotationRollout] = `{"uid":"` + string(set.UID) + `","seq":5,"repeats":` +
+		set.Annotations[keys.AnnotationRollout] = `{"uid":"` + string(set.UID) + `","seq":5,"repeats":` +
 			`[{"kind":"currentRevision","value":"etcd-gone","times":5,"at":"2026-01-01T00:00:00Z"}]}`
 	})
 	exit, _ := cluster.run(t, "doctor")

@@ -8,7 +8,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestDoctorWithANameChecksOnlyThatStatefulSet(t *testing.T) {
@@ -42,7 +42,7 @@ func TestDoctorNamesACronJobThatNoHookMayRun(t *testing.T) {
 		binding := &admissionv1.ValidatingAdmissionPolicyBinding{}
 		binding.Name, binding.Labels = "etcdroll-hooks-db."+test.listed, map[string]string{"app.kubernetes.io/part-of": "etcdroll"}
 		binding.Spec.PolicyName, binding.Spec.ParamRef = "etcdroll-hooks-db", &admissionv1.ParamRef{Name: test.listed}
-		allows := map[string]string{events.AnnotationStatefulSet: test.allows}
+		allows := map[string]string{keys.AnnotationStatefulSet: test.allows}
 		cluster.add(t, binding, configMap("hooks: {before: backup}"),
 			&batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "backup", Annotations: allows}})
 		denyRollFn(cluster, "")

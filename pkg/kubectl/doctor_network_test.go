@@ -14,11 +14,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {
@@ -42,7 +42,7 @@ func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {
 			cluster := doctorCluster(func(installed *installedObjects) {
 				installed.set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", Command: []string{"etcd"}}}
 				if c.blocked {
-					installed.set.Annotations[events.AnnotationReason] = "NoMemberAnswers"
+					installed.set.Annotations[keys.AnnotationReason] = "NoMemberAnswers"
 				}
 			})
 			running := corev1.PodStatus{Phase: corev1.PodRunning}
@@ -77,7 +77,7 @@ func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
 			annotations := installed.set.Annotations
 			record := stored.Read(annotations).Record
 			record.UID, record.Blind.Checked = string(installed.set.UID), noon.Add(-age)
-			annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+			annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(record)
 		})
 		for command, want := range map[string]int{"doctor": exit, "status etcd": plugin.ExitDone} {
 			cluster.out.Reset()
@@ -94,7 +94,7 @@ func TestStatusDoesNotBlameTheFunctionForAnEtcdWithoutAQuorum(t *testing.T) {
 	noteBlindness := func(set *appsv1.StatefulSet) {
 		record := stored.Read(set.Annotations).Record
 		record.UID, record.Blind.Checked = string(set.UID), noon.Add(-time.Minute)
-		set.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+		set.Annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(record)
 	}
 	stopped := func(pod *corev1.Pod) {
 		notReady(pod)
@@ -107,7 +107,7 @@ func TestStatusDoesNotBlameTheFunctionForAnEtcdWithoutAQuorum(t *testing.T) {
 		pods := []*corev1.Pod{newPod(0, oldRevision), newPod(1, oldRevision, c.change), newPod(2, oldRevision, c.change)}
 		cluster := newTestCluster(newStatefulSet(markConverged, noteBlindness), pods[0], pods[1], pods[2])
 		for i := range pods {
-			cluster.members[i] = guard.Member{Problem: guard.Unreachable}
+			cluster.members[i] = snapshot.Member{Problem: snapshot.Unreachable}
 		}
 		_, err := cluster.run(t, "status", "etcd")
 		if blames := strings.Contains(words(cluster), "function cannot connect"); blames != c.wantBlame {
@@ -118,7 +118,7 @@ func TestStatusDoesNotBlameTheFunctionForAnEtcdWithoutAQuorum(t *testing.T) {
 
 // The pod that was evicted last has left the mesh, so the function reaches only that member.
 func TestStatusAndDoctorBlameNoMemberThatOnlyTheFunctionMisses(t *testing.T) {
-	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonMemberUnreachable, "etcd-0 did not answer: connection reset by peer")
+	blocked := reportedAs(rollout.PhaseBlocked, rollout.ReasonMemberUnreachable, "etcd-0 did not answer: connection reset by peer")
 	cluster := doctorCluster(func(installed *installedObjects) { blocked(installed.set) })
 	if _, err := cluster.run(t, "doctor"); !strings.Contains(words(cluster), "warning the function reports that a member of db/etcd") {
 		t.Errorf("%v: %s", err, cluster.out.String())
@@ -126,7 +126,7 @@ func TestStatusAndDoctorBlameNoMemberThatOnlyTheFunctionMisses(t *testing.T) {
 	for _, isDown := range []bool{false, true} {
 		c := newTestCluster(newStatefulSet(markConverged, blocked), newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, oldRevision))
 		if isDown {
-			c.members[0] = guard.Member{Problem: guard.Unreachable}
+			c.members[0] = snapshot.Member{Problem: snapshot.Unreachable}
 		}
 		_, err := c.run(t, "status", "etcd")
 		if blamesFunction := strings.Contains(words(c), "function could not reach them"); blamesFunction == isDown {

@@ -6,16 +6,16 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestWaitDoesNotAccuseTheFixOfARefusedTemplate(t *testing.T) {
 	for phase, paused := range map[string]string{"Blocked": "false", "Paused": "true"} {
 		cluster := newTestCluster(newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
 			s.Annotations = map[string]string{
-				events.AnnotationPhase: phase, events.AnnotationPaused: paused, events.AnnotationReason: "GatesFailed",
-				events.AnnotationMessage: "it has no flag --snapshot-cuont",
-				events.AnnotationRollout: `{"uid":"` + string(s.UID) + `","seq":3,"target":"an-earlier-one","blockedBy":["ChangeSafe"]}`,
+				keys.AnnotationPhase: phase, keys.AnnotationPaused: paused, keys.AnnotationReason: "GatesFailed",
+				keys.AnnotationMessage: "it has no flag --snapshot-cuont",
+				keys.AnnotationRollout: `{"uid":"` + string(s.UID) + `","seq":3,"target":"an-earlier-one","blockedBy":["ChangeSafe"]}`,
 			}
 		}))
 		_, text := runWait(t, cluster, "--timeout=0")

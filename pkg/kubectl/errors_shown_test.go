@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestStatusShowsTheErrorAndBlamesOnlyAChangeThatCouldCauseIt(t *testing.T) {
@@ -50,7 +50,7 @@ func TestStatusShowsTheErrorAndBlamesOnlyAChangeThatCouldCauseIt(t *testing.T) {
 		c := newTestCluster(append(test.events, newStatefulSet(markHalted, withEtcd(test.change)),
 			revision(oldRevision, 1), revision(newRevision, 2, withEtcd(test.change)),
 			newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision, test.pod))...)
-		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), guard.Member{}
+		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), snapshot.Member{}
 		c.run(t, "status", "etcd")
 		if cause, advice, _ := strings.Cut(c.out.String(), "what to do"); !strings.Contains(cause, test.error) || !strings.Contains(advice, test.command) {
 			t.Errorf("%s:\n%s", name, c.out.String())

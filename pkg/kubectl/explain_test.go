@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
@@ -36,7 +37,7 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 			t.Errorf("%s: %s", c.Code, out)
 		}
 	}
-	if out, failure := runExplain(t, string(roll.RehearsalGate)); !strings.Contains(out, "Rehearsal (gate)") || !strings.Contains(out, "rehearse: false") {
+	if out, failure := runExplain(t, string(rollout.RehearsalGate)); !strings.Contains(out, "Rehearsal (gate)") || !strings.Contains(out, "rehearse: false") {
 		t.Errorf("the gate of an override: %s%s", out, failure)
 	}
 }

@@ -19,10 +19,10 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -49,7 +49,7 @@ func decideWithoutSecrets(t *testing.T, c *testCluster) (hasWritten bool) {
 	t.Helper()
 	api := testAPI{testCluster: c}
 	observer := observe.Observer{
-		API: forbidsSecrets{api}, NewEtcdAPI: func(guard.Limits) members.API { return testMembers{c} },
+		API: forbidsSecrets{api}, NewEtcdAPI: func(snapshot.Limits) members.API { return testMembers{c} },
 		Clock: func() time.Time { return noon }, Log: slog.New(slog.DiscardHandler),
 	}
 	observed, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{})

@@ -8,8 +8,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -23,8 +23,8 @@ func adoptedEarlier(paused string) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
 		markConverged(set)
 		set.Labels["kustomize.toolkit.fluxcd.io/name"] = "etcd"
-		set.Annotations[events.AnnotationPaused], set.Annotations["other"] = paused, "x"
-		set.Annotations[events.AnnotationWave], set.Annotations[events.AnnotationPriority] = "1", "1"
+		set.Annotations[keys.AnnotationPaused], set.Annotations["other"] = paused, "x"
+		set.Annotations[keys.AnnotationWave], set.Annotations[keys.AnnotationPriority] = "1", "1"
 		set.ManagedFields = []metav1.ManagedFieldsEntry{
 			entry("kubectl-etcdroll", `{"f:labels":{"f:etcdroll.dev/managed":{}}}`),
 			entry("kubectl-annotate", `{"f:annotations":{"f:etcdroll.dev/paused":{},"f:other":{}}}`),
@@ -52,8 +52,8 @@ func TestWritingCommandsMoveTheFieldsThatFluxWouldRemove(t *testing.T) {
 			t.Errorf("%v: Flux would remove %v", c, keys)
 		}
 		for key, want := range map[string]string{
-			events.LabelManaged: "etcdroll-plugin", events.AnnotationPriority: "etcdroll-plugin",
-			"other": "kubectl-annotate", events.AnnotationWave: "kubectl-client-side-apply",
+			keys.LabelManaged: "etcdroll-plugin", keys.AnnotationPriority: "etcdroll-plugin",
+			"other": "kubectl-annotate", keys.AnnotationWave: "kubectl-client-side-apply",
 		} {
 			if got := ownersOf(set, key); !slices.Equal(got, []string{want}) {
 				t.Errorf("%v: %s belongs to %v, want %s", c, key, got, want)

@@ -10,9 +10,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // With FallbackToLogsOnError, the message of a container's end is its log.
@@ -27,7 +27,7 @@ func TestTheLogOfAMemberReachesNoAnnotation(t *testing.T) {
 	for state, change := range map[string]func(*corev1.Pod){"Waiting": crashing(1, log), "Terminated": hasJustEnded} {
 		c := newTestCluster(newStatefulSet(markConverged, changeTemplate),
 			newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision, change))
-		c.members[2] = guard.Member{Problem: guard.Unreachable}
+		c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 		functionChecks(t, c, 3)
 		message := storedMessage(t, c)
 		if strings.Contains(message, "hunter2") || strings.Contains(message, "acme") || !strings.Contains(message, "exit code 1") {
@@ -103,7 +103,7 @@ func TestALoginMakesAnotherPeerURL(t *testing.T) {
 func TestThePasswordOfAListedPeerURLIsNeitherStoredNorPrinted(t *testing.T) {
 	c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate), oldRevision)...)
 	for i := range c.members {
-		c.members[i].Peers = append(peers(3), guard.Peer{ID: 0xb0, URLs: "http://root:sesame7@etcd-3.etcd:2380"})
+		c.members[i].Peers = append(peers(3), snapshot.Peer{ID: 0xb0, URLs: "http://root:sesame7@etcd-3.etcd:2380"})
 	}
 	functionChecks(t, c, 12)
 	out := storedMessage(t, c) + everyOutput(t, c)
@@ -144,7 +144,7 @@ func TestAGateCopiesNoPasswordIntoTheMessage(t *testing.T) {
 	} {
 		c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate, withEtcd(change)), oldRevision)...)
 		functionChecks(t, c, 3)
-		if phase := c.getStatefulSet(t).Annotations[events.AnnotationPhase]; phase != string(roll.PhaseBlocked) {
+		if phase := c.getStatefulSet(t).Annotations[keys.AnnotationPhase]; phase != string(rollout.PhaseBlocked) {
 			t.Errorf("%s: no gate objects, and the phase is %s", name, phase)
 		}
 		for key, value := range c.getStatefulSet(t).Annotations {
@@ -195,7 +195,7 @@ func TestTheNameOfTheSettingsStaysText(t *testing.T) {
 	c := newTestCluster(append(withPods(newStatefulSet(markConverged, changeTemplate, withConfigMap), oldRevision), configMap("cooldown: x"))...)
 	functionChecks(t, c, 3)
 	set := c.getStatefulSet(t)
-	set.Annotations[events.AnnotationConfig] = "$(NAME)-etcdroll"
+	set.Annotations[keys.AnnotationConfig] = "$(NAME)-etcdroll"
 	c.updateStatefulSet(t, set)
 	if out := outputOf(t, c, "status", "etcd"); strings.Contains(out, "edit configmap $(NAME)") || !strings.Contains(out, "ConfigInvalid") {
 		t.Error(out)

@@ -10,10 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // These tests are about what only the function sees, or may not see.
@@ -56,11 +56,11 @@ func TestAdoptSaysThatATagNamesNoVersion(t *testing.T) {
 
 func TestStatusShowsAFindingThatOnlyTheFunctionHas(t *testing.T) {
 	set := newStatefulSet(changeTemplate)
-	record, _ := stored.EncodeRecord(roll.Record{UID: string(set.UID), Seq: 1, Target: set.Status.UpdateRevision,
+	record, _ := stored.EncodeRecord(rollout.Record{UID: string(set.UID), Seq: 1, Target: set.Status.UpdateRevision,
 		BlockedBy: []string{"ChangeSafe"}, Findings: []string{"ValueUnknown/tracing"}})
 	set.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(1)) // the command has a finding of its own
-	set.Annotations = map[string]string{events.AnnotationRollout: record, events.AnnotationPhase: "Blocked",
-		events.AnnotationReason: "GatesFailed", events.AnnotationMessage: "etcdroll cannot check Secret tracing"}
+	set.Annotations = map[string]string{keys.AnnotationRollout: record, keys.AnnotationPhase: "Blocked",
+		keys.AnnotationReason: "GatesFailed", keys.AnnotationMessage: "etcdroll cannot check Secret tracing"}
 	cluster := newTestCluster(withPods(set, oldRevision)...)
 	if cluster.run(t, "status", "etcd"); !strings.Contains(words(cluster), "cannot check Secret tracing") {
 		t.Error(cluster.out.String())
@@ -71,7 +71,7 @@ func TestStatusAndDoctorShowARecentRefusalOfADrain(t *testing.T) {
 	const why = "etcd-1 cannot be evicted yet: etcd-2 is not Ready (needed: all)"
 	for age, isShown := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
 		cluster := doctorCluster(func(o *installedObjects) {
-			o.set.Annotations[events.AnnotationEvictionRefused] = stored.FormatRefusal("r", stored.Refusal{At: noon.Add(-age), Why: why})
+			o.set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal("r", stored.Refusal{At: noon.Add(-age), Why: why})
 		})
 		for _, command := range []string{"status etcd", "status -o wide", "status etcd -o json", "doctor"} {
 			cluster.out.Reset()

@@ -16,7 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/wait"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -35,7 +35,7 @@ func (c *testCluster) updatePod(t *testing.T, pod *corev1.Pod) {
 }
 
 func TestAConvergedStatefulSetWithADeadMemberIsNotHealthy(t *testing.T) {
-	silent := guard.Member{Problem: guard.TimedOut, Detail: "Status: no answer"}
+	silent := snapshot.Member{Problem: snapshot.TimedOut, Detail: "Status: no answer"}
 	for name, c := range map[string]struct {
 		change func(*testCluster)
 		code   int
@@ -44,8 +44,8 @@ func TestAConvergedStatefulSetWithADeadMemberIsNotHealthy(t *testing.T) {
 		"a pod is not Ready":       {func(c *testCluster) { c.updatePod(t, newPod(1, oldRevision, imageMissing)) }, plugin.ExitError},
 		"a member does not answer": {func(c *testCluster) { c.members[1] = silent }, plugin.ExitError},
 		"a member has no leader":   {func(c *testCluster) { c.members[1].Leader = 0 }, plugin.ExitError},
-		"etcd has an alarm":        {func(c *testCluster) { c.alarms = []guard.Alarm{noSpace(memberID(0))} }, plugin.ExitDone},
-		"no member can be reached": {func(c *testCluster) { c.members = slices.Repeat([]guard.Member{silent}, 3) }, plugin.ExitDone},
+		"etcd has an alarm":        {func(c *testCluster) { c.alarms = []snapshot.Alarm{noSpace(memberID(0))} }, plugin.ExitDone},
+		"no member can be reached": {func(c *testCluster) { c.members = slices.Repeat([]snapshot.Member{silent}, 3) }, plugin.ExitDone},
 		"no right to list pods":    {func(c *testCluster) { c.forbid("list", "pods") }, plugin.ExitDone},
 		"no right to list pods, and one is not Ready": {func(c *testCluster) {
 			c.forbid("list", "pods")

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -49,13 +49,13 @@ func showHistory(t *testing.T, objects ...runtime.Object) string {
 func TestHistoryShowsTheRolloutsAndTheLatestEvents(t *testing.T) {
 	set := newStatefulSet(func(s *appsv1.StatefulSet) {
 		markConverged(s)
-		s.Annotations[events.AnnotationHistory] = twoRollouts
+		s.Annotations[keys.AnnotationHistory] = twoRollouts
 	})
 	out := showHistory(t, set,
-		testEvent("a", "Replacing: Kubernetes may now replace etcd-0", events.ReportingController, uid, "Normal"),
-		testEvent("b", "NotReady: etcd-0 is not Ready 5m0s after its replacement began", events.ReportingController, uid, "Warning"),
+		testEvent("a", "Replacing: Kubernetes may now replace etcd-0", keys.ReportingController, uid, "Normal"),
+		testEvent("b", "NotReady: etcd-0 is not Ready 5m0s after its replacement began", keys.ReportingController, uid, "Warning"),
 		testEvent("c", "SuccessfulDelete: delete Pod etcd-0", "statefulset-controller", uid, "Normal"),
-		testEvent("d", "Converged: every pod runs the new revision", events.ReportingController, "uid-of-an-earlier-set", "Normal"))
+		testEvent("d", "Converged: every pod runs the new revision", keys.ReportingController, "uid-of-an-earlier-set", "Normal"))
 	wantOutput(t, "history", out)
 	for _, other := range []string{"SuccessfulDelete", "Converged"} {
 		if strings.Contains(out, other) {
@@ -66,8 +66,8 @@ func TestHistoryShowsTheRolloutsAndTheLatestEvents(t *testing.T) {
 
 func TestTheHaltedRolloutIsTheLastOneInTheHistory(t *testing.T) {
 	out := showHistory(t, newStatefulSet(markHalted, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationHistory] = twoRollouts
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"etcd-c","started":"2026-11-30T11:54:00Z",` +
+		s.Annotations[keys.AnnotationHistory] = twoRollouts
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"etcd-c","started":"2026-11-30T11:54:00Z",` +
 			`"stops":[{"phase":"Halted","reason":"PodBroken","message":"etcd-2 is broken","from":"2026-11-30T11:55:00Z"}]}`
 	}))
 	if !golden.Matches(t, "", out) {
@@ -77,15 +77,15 @@ func TestTheHaltedRolloutIsTheLastOneInTheHistory(t *testing.T) {
 
 // A person has edited the annotation, so it is no longer valid JSON.
 func TestHistoryTellsThatItCannotReadTheAnnotation(t *testing.T) {
-	out := showHistory(t, newStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationHistory: "{"} }))
-	if !golden.Matches(t, "", out) || !strings.Contains(out, events.AnnotationHistory) {
+	out := showHistory(t, newStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationHistory: "{"} }))
+	if !golden.Matches(t, "", out) || !strings.Contains(out, keys.AnnotationHistory) {
 		t.Error(out)
 	}
 }
 
 func TestHistoryWithoutARollout(t *testing.T) {
 	forming := newStatefulSet(func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":1}` // etcdroll has written this, but started no rollout
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":1}` // etcdroll has written this, but started no rollout
 	})
 	if out := showHistory(t, forming); !golden.Matches(t, "forming", out) {
 		t.Errorf("a StatefulSet whose first pods start has no rollout: %s", out)
@@ -97,7 +97,7 @@ func TestHistoryWithoutARollout(t *testing.T) {
 
 func TestHistoryHasTheTimesOfAnElectionAndOfAReplacedMember(t *testing.T) {
 	out := showHistory(t, newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:00Z",` +
+		s.Annotations[keys.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:00Z",` +
 			`"pods":{"2":{"began":"2026-11-30T11:00:10Z"}},"unplannedElections":1,"elections":[{"at":"2026-11-30T11:01:07Z","from":-1,"to":0}],` +
 			`"replaced":[{"index":1,"at":"2026-11-30T11:40:00Z"}]}]`
 	}))
@@ -107,7 +107,7 @@ func TestHistoryHasTheTimesOfAnElectionAndOfAReplacedMember(t *testing.T) {
 }
 
 func TestHistoryLeavesOutTheEventsThatItHasTold(t *testing.T) {
-	set := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationHistory] = twoRollouts })
+	set := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Annotations[keys.AnnotationHistory] = twoRollouts })
 	inFirst, inSecond := noon.Add(-36*time.Hour), noon.Add(-59*time.Minute)
 	for _, test := range []struct {
 		text, kind string
@@ -121,7 +121,7 @@ func TestHistoryLeavesOutTheEventsThatItHasTold(t *testing.T) {
 		{"Evicting: etcd-2 may be evicted now", "Normal", inSecond, true},
 		{"LeaderMoved: leadership moved", "Normal", noon, true},
 	} {
-		event := testEvent("a", test.text, events.ReportingController, uid, test.kind)
+		event := testEvent("a", test.text, keys.ReportingController, uid, test.kind)
 		event.EventTime.Time = test.at
 		if out := showHistory(t, set, event); strings.Contains(out, test.text) != test.isShown {
 			t.Errorf("%s:\n%s", test.text, out)

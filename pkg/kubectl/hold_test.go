@@ -7,16 +7,16 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestTheCommandsNameTheStatefulSetThatIsWaitedFor(t *testing.T) {
 	const other = "staging/first"
 	held := newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhasePending), string(roll.ReasonWaitingForWave)
-		s.Annotations[events.AnnotationMessage] = other
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","hold":{"waitsFor":"` + other + `"}}`
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = string(rollout.PhasePending), string(rollout.ReasonWaitingForWave)
+		s.Annotations[keys.AnnotationMessage] = other
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","hold":{"waitsFor":"` + other + `"}}`
 	})
 	for _, command := range []string{"status", "plan"} {
 		c := newTestCluster(withPods(held, oldRevision)...)

@@ -17,9 +17,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 const saysNotRunning = "etcdroll is not running"
@@ -33,14 +33,14 @@ func leftByADeletedNamespace() []runtime.Object {
 
 func betweenTwoSteps(set *appsv1.StatefulSet) {
 	changeTemplate(set)
-	set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationReason] = "Rolling", "Rehearsing"
-	set.Annotations[events.AnnotationMessage] = "a Job tries the new template"
-	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:54:00Z"}`, newRevision)
+	set.Annotations[keys.AnnotationPhase], set.Annotations[keys.AnnotationReason] = "Rolling", "Rehearsing"
+	set.Annotations[keys.AnnotationMessage] = "a Job tries the new template"
+	set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:54:00Z"}`, newRevision)
 }
 
 func withARefusedDrain(set *appsv1.StatefulSet) {
 	refusal := stored.Refusal{At: noon.Add(-time.Minute), Why: "etcd-1 cannot be evicted yet: no member answers"}
-	set.Annotations[events.AnnotationEvictionRefused] = stored.FormatRefusal("r", refusal)
+	set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal("r", refusal)
 }
 
 func TestEachStandstillSaysThatEtcdrollIsNotRunning(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestAdoptAndDoctorSayThatASettingLacksThePermissionForJobs(t *testing.T) {
-	usesConfig := func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }
+	usesConfig := func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationConfig: "roll"} }
 	for name, c := range map[string]struct{ config, denied, want string }{
 		"a rehearsal":    {"rehearse: true", "create jobs/", "db/etcd uses rehearse,"},
 		"a first hook":   {"hooks: {before: backup}", "create jobs/", "cronJobs"},
@@ -40,7 +40,7 @@ func TestDoctorSaysThatTheLatestRehearsalWasSkipped(t *testing.T) {
 	const skipped, passed = `{"target":"a","jobs":{"skipped":"no room"}}`, `{"target":"b","jobs":{"rehearsals":3}}`
 	for history, want := range map[string]bool{passed + "," + skipped: true, skipped + "," + passed: false} {
 		cluster := doctorCluster(func(o *installedObjects) {
-			metav1.SetMetaDataAnnotation(&o.set.ObjectMeta, events.AnnotationHistory, "["+history+"]")
+			metav1.SetMetaDataAnnotation(&o.set.ObjectMeta, keys.AnnotationHistory, "["+history+"]")
 		})
 		cluster.run(t, "doctor")
 		if out := cluster.out.String(); strings.Contains(out, "skipped") != want {

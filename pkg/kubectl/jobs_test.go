@@ -9,9 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestPlanShowsTheJobsAndCreatesNone(t *testing.T) {
@@ -24,8 +24,8 @@ func TestPlanShowsTheJobsAndCreatesNone(t *testing.T) {
 func TestTheCommandsShowTheJobAndWhatWasNotRehearsed(t *testing.T) {
 	backingUp := func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationPhase] = "Rolling"
-		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:54:00Z",` +
+		set.Annotations[keys.AnnotationPhase] = "Rolling"
+		set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:54:00Z",` +
 			`"jobs":{"rehearsals":1,"notChecked":["hostPath"],"current":{"kind":"before","name":"etcd-before-1","target":"` + newRevision +
 			`","index":-1,"cronJob":"backup","seen":true}}}`
 	}
@@ -44,7 +44,7 @@ func TestTheCommandsShowTheJobAndWhatWasNotRehearsed(t *testing.T) {
 
 func TestStatusQuotesTheOutputOfAFailedHookWithTheRightsOfItsUser(t *testing.T) {
 	const failure = "container snapshot ended with exit code 1: Error"
-	set := newStatefulSet(markHalted, reportedAs(roll.PhaseHalted, roll.ReasonHookFailed,
+	set := newStatefulSet(markHalted, reportedAs(rollout.PhaseHalted, rollout.ReasonHookFailed,
 		"hooks.before (CronJob backup) has failed: "+failure+"; to see its log, run: kubectl -n db logs job/etcd-before-1"),
 		recording(`"jobs":{"current":{"kind":"before","name":"etcd-before-1","target":"`+newRevision+`","index":-1,"cronJob":"backup",`+
 			`"failure":"`+failure+`"}}`))

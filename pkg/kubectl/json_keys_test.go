@@ -7,7 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func jsonOf(t *testing.T, set *appsv1.StatefulSet, args ...string) (fields map[string]any) {
@@ -22,7 +22,7 @@ func jsonOf(t *testing.T, set *appsv1.StatefulSet, args ...string) (fields map[s
 
 func TestTheJSONHasThePhaseTheNameAndTheRollouts(t *testing.T) {
 	halted := newStatefulSet(markConverged, changeTemplate, markHalted)
-	halted.Annotations[events.AnnotationHistory] = twoRollouts
+	halted.Annotations[keys.AnnotationHistory] = twoRollouts
 	for _, command := range []string{"status", "plan"} {
 		if got := jsonOf(t, halted, command, "etcd")["phase"]; got != "Halted" {
 			t.Errorf("%s: the phase is %v", command, got)
@@ -53,7 +53,7 @@ func TestTheJSONHasNoInternalField(t *testing.T) {
 
 func TestThePlanOfAHaltedRolloutHasTheCauseOfTheHalt(t *testing.T) {
 	halted := newStatefulSet(markConverged, changeTemplate, markHalted)
-	want := halted.Annotations[events.AnnotationMessage]
+	want := halted.Annotations[keys.AnnotationMessage]
 	if got := jsonOf(t, halted, "plan", "etcd")["next"].(map[string]any)["message"]; want == "" || got != want {
 		t.Errorf("the message is %q, want %q", got, want)
 	}

@@ -6,8 +6,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func TestAValueThatYAMLMisreadsIsRefusedBeforeItIsStored(t *testing.T) {
@@ -20,7 +20,7 @@ func TestAValueThatYAMLMisreadsIsRefusedBeforeItIsStored(t *testing.T) {
 	} {
 		for _, command := range []string{"adopt", "plan"} {
 			cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
-			cluster.in.WriteString(asManifest(func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{events.AnnotationConfig: "c"} }) +
+			cluster.in.WriteString(asManifest(func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{keys.AnnotationConfig: "c"} }) +
 				"\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\ndata:\n  config.yaml: |\n    " + strings.ReplaceAll(config, "\n", "\n    "))
 			if code, _ := cluster.run(t, command, "-f", "-", "-o", "json"); strings.Contains(words(cluster), "ConfigInvalid") != (says != "") ||
 				says != "" && (code != plugin.ExitStop || !strings.Contains(words(cluster), says)) {

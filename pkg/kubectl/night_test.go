@@ -19,7 +19,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func revision(name string, number int64, changes ...func(*appsv1.StatefulSet)) *appsv1.ControllerRevision {
@@ -39,11 +39,11 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 	onDeadNode.DeletionGracePeriodSeconds = new(int64(30))
 	converged, halted := newStatefulSet(markConverged), newStatefulSet(markHalted)
 	ofHelm := newStatefulSet(markHalted, func(s *appsv1.StatefulSet) { s.Annotations["meta.helm.sh/release-name"] = "db" })
-	lastIsSilent := func(m []guard.Member) { m[2] = guard.Member{} }
+	lastIsSilent := func(m []snapshot.Member) { m[2] = snapshot.Member{} }
 	for name, test := range map[string]struct {
 		set            *appsv1.StatefulSet
 		pods           []*corev1.Pod
-		members        func([]guard.Member)
+		members        func([]snapshot.Member)
 		health, advice string
 	}{
 		"a bad template":                       {halted, []*corev1.Pod{up[0], up[1], bad}, lastIsSilent, "none to spare", "rollout undo statefulset etcd -n db --to-revision=1"},
@@ -51,13 +51,13 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 		"a template that works in another pod": {halted, []*corev1.Pod{up[0], newPod(1, newRevision), bad}, lastIsSilent, "none to spare", "Check the registry"},
 		"a finalizer":                          {halted, []*corev1.Pod{up[0], up[1], held}, lastIsSilent, "none to spare", "finalizer"},
 		"a finalizer on a dead node":           {halted, []*corev1.Pod{up[0], up[1], onDeadNode}, lastIsSilent, "none to spare", "#a-node-is-gone"},
-		"two pods are gone":                    {converged, up[:1], func(m []guard.Member) { clear(m) }, "no quorum", "Do not restart"},
-		"two members hang":                     {converged, up, func(m []guard.Member) { clear(m[1:]); m[0].Leader, m[0].Read = 0, guard.No }, "no quorum", "not known"},
-		"two members run and have no leader": {converged, up[:2], func(m []guard.Member) {
-			m[0], m[1], m[2] = guard.Member{Reached: true}, guard.Member{Reached: true}, guard.Member{}
+		"two pods are gone":                    {converged, up[:1], func(m []snapshot.Member) { clear(m) }, "no quorum", "Do not restart"},
+		"two members hang":                     {converged, up, func(m []snapshot.Member) { clear(m[1:]); m[0].Leader, m[0].Read = 0, snapshot.No }, "no quorum", "not known"},
+		"two members run and have no leader": {converged, up[:2], func(m []snapshot.Member) {
+			m[0], m[1], m[2] = snapshot.Member{Reached: true}, snapshot.Member{Reached: true}, snapshot.Member{}
 		}, "no quorum", "network"},
-		"no member is in reach":           {converged, up, func(m []guard.Member) { clear(m) }, "health unknown", ""},
-		"the first member has other data": {converged, up, func(m []guard.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "members differ", "Save each copy"},
+		"no member is in reach":           {converged, up, func(m []snapshot.Member) { clear(m) }, "health unknown", ""},
+		"the first member has other data": {converged, up, func(m []snapshot.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "members differ", "Save each copy"},
 	} {
 		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
 		if s.Health.State != test.health || !strings.Contains(s.Advice, test.advice) || test.advice == "" && s.Advice != "" {
@@ -87,7 +87,7 @@ func TestDoctorAndTheListReportMistakesInTheSettings(t *testing.T) {
 }
 
 func TestAMemberWithoutALeaderIsNotShownAsAFollower(t *testing.T) {
-	cutOff := func(m []guard.Member) { m[1].Leader, m[1].Read = 0, guard.No }
+	cutOff := func(m []snapshot.Member) { m[1].Leader, m[1].Read = 0, snapshot.No }
 	s := exampleStatefulSet{set: newStatefulSet(markConverged), pods: testPods(oldRevision, oldRevision, oldRevision), changeMembers: cutOff}.status()
 	if screen := strings.Join(s.Lines(terminal.Style{}, false), "\n"); strings.Count(screen, "leaderless") != 1 || s.Members[1].Role != "follower" {
 		t.Errorf("role in JSON: %s\n%s", s.Members[1].Role, screen)
@@ -105,7 +105,7 @@ func TestStatusSaysThatNobodyWillReactToAChange(t *testing.T) {
 func TestTheLogOfAWatchNamesALeaderlessMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clusterWithEtcdroll(newStatefulSet(markConverged))
-		c.members[1].Leader, c.members[1].Read = 0, guard.No
+		c.members[1].Leader, c.members[1].Read = 0, snapshot.No
 		if log := watchForAMinute(t, c); !regexp.MustCompile(`etcd-1: .*leaderless`).MatchString(log) {
 			t.Error(log)
 		}

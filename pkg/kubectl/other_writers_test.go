@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -86,7 +86,7 @@ func TestAWriteOfTheStatusChangesNothingForAdoptAndRemove(t *testing.T) {
 					t.Fatalf("exit code %d: %s", code, text)
 				}
 				set := cluster.getStatefulSet(t)
-				if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != c.partition || events.IsManaged(set.Labels) != c.managed {
+				if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != c.partition || keys.IsManaged(set.Labels) != c.managed {
 					t.Errorf("partition %d, labels %v", partition, set.Labels)
 				}
 				return cluster.out.String()
@@ -121,7 +121,7 @@ func TestAdoptChangesNoStatefulSetThatBecomesUnfitOrKeepsChanging(t *testing.T) 
 				cluster := clusterWithEtcdroll(unmanagedStatefulSet())
 				cluster.anotherClientWritesFirst(c.times, c.change)
 				code, problem := cluster.run(t, append([]string{"adopt", "etcd", "--config-file=" + pipeWith(t, "cooldownSeconds: 45\n")}, flags...)...)
-				if labels := cluster.getStatefulSet(t).Labels; code != c.code || events.IsManaged(labels) {
+				if labels := cluster.getStatefulSet(t).Labels; code != c.code || keys.IsManaged(labels) {
 					t.Errorf("exit code %d, labels %v", code, labels)
 				}
 				return cluster.out.String(), problem
@@ -174,7 +174,7 @@ func TestAdoptAndRemoveReportTheirChangeIfOnlyTheSecondWriteFails(t *testing.T) 
 			})
 			code, text := cluster.run(t, command, "etcd")
 			headline, _, _ := strings.Cut(cluster.out.String(), "\n")
-			isManaged := events.IsManaged(cluster.getStatefulSet(t).Labels)
+			isManaged := keys.IsManaged(cluster.getStatefulSet(t).Labels)
 			if code != plugin.ExitError || isManaged != (command == "adopt") || !golden.Matches(t, "", headline+"\n"+text) {
 				t.Errorf("exit code %d, managed: %t", code, isManaged)
 			}

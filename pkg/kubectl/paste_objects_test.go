@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file shows the truth as Kubernetes and etcd would.
@@ -244,25 +244,25 @@ func (s *truth) logOf(i int, previous bool) string {
 }
 
 // answerOf is what the member tells someone who can reach its pod.
-func (s *truth) answerOf(i int) guard.Member {
+func (s *truth) answerOf(i int) snapshot.Member {
 	p := s.seats[i]
 	switch {
 	case !s.runs(i):
-		return guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}
+		return snapshot.Member{Problem: snapshot.Unreachable, Detail: "connection refused"}
 	case p.hangs, !p.joined:
 		return timedOutMember
 	}
-	at := guard.Sample{Applied: 100, Revision: 90}
-	m := guard.Member{
+	at := snapshot.Sample{Applied: 100, Revision: 90}
+	m := snapshot.Member{
 		Reached: true, ID: p.member, Cluster: 77, Term: s.term, Version: s.blueprints[p.template].version(),
 		StorageFormat: "3.6", Learner: p.learner, First: at, Last: at, DBSize: 1 << 20, Quota: 2 << 30,
-		Read: guard.No, ActivePeers: []guard.ID{},
+		Read: snapshot.No, ActivePeers: []snapshot.ID{},
 	}
 	if s.isConnected(i) && s.leader >= 0 {
 		m.Leader = s.seats[s.leader].member
 	}
 	if s.serves(i) {
-		m.Read = guard.Yes
+		m.Read = snapshot.Yes
 	}
 	for other, peer := range s.seats {
 		if other != i && s.isConnected(i) && s.isConnected(other) {
@@ -271,7 +271,7 @@ func (s *truth) answerOf(i int) guard.Member {
 		if peer.member == 0 || p.learner { // a learner refuses to list the members
 			continue
 		}
-		entry := guard.Peer{ID: peer.member, URLs: peerURL(other), Learner: peer.learner}
+		entry := snapshot.Peer{ID: peer.member, URLs: peerURL(other), Learner: peer.learner}
 		if !peer.unborn {
 			entry.Name = fmt.Sprint("etcd-", other)
 		}
@@ -280,4 +280,4 @@ func (s *truth) answerOf(i int) guard.Member {
 	return m
 }
 
-var timedOutMember = guard.Member{Problem: guard.TimedOut, Detail: "no answer"}
+var timedOutMember = snapshot.Member{Problem: snapshot.TimedOut, Detail: "no answer"}

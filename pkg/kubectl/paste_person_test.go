@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // This file finds the commands in an output, and carries them out as a shell and kubectl would.
@@ -39,7 +39,7 @@ func (w *pasteWorld) look() []printout {
 	for _, source := range []string{fromStatus, "status etcd -o wide", fromJSON, "plan etcd", "wait etcd --timeout=0 -q"} {
 		all = append(all, w.read(source))
 	}
-	message := w.annotations[events.AnnotationMessage]
+	message := w.annotations[keys.AnnotationMessage]
 	return append(all, printout{fromAnnotation, message, commandsIn(message)})
 }
 
@@ -206,7 +206,7 @@ var knownCommands = []struct {
 }
 
 func (s *truth) hookIsWaived() bool {
-	return s.leavesAtStop && strings.Contains(s.annotations[events.AnnotationOverride], "RestartRisk")
+	return s.leavesAtStop && strings.Contains(s.annotations[keys.AnnotationOverride], "RestartRisk")
 }
 
 func (s *truth) waitsInHold(i int) bool { return s.seats[i].template != s.update && s.isHeld(i) }

@@ -28,10 +28,10 @@ import (
 	restfake "k8s.io/client-go/rest/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file answers the requests of the function and the plugin.
@@ -201,17 +201,17 @@ func (s *truth) patchSet(body []byte) error {
 }
 
 func (a pasteAPI) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) etcd.Reading {
-	r := etcd.Reading{Auth: guard.No}
+	r := etcd.Reading{Auth: snapshot.No}
 	for i, e := range endpoints {
 		m := a.w.answerOf(i)
 		switch {
 		case e.Absent:
-			m = guard.Member{}
+			m = snapshot.Member{}
 		case a.isFunction && a.w.seats[i].hidden:
 			m = timedOutMember
 		}
-		if m.Read == guard.Yes {
-			r.AlarmsRead = guard.Yes
+		if m.Read == snapshot.Yes {
+			r.AlarmsRead = snapshot.Yes
 		}
 		if m.Reached && i == a.w.leader {
 			r.Commit = m.Last.Applied
@@ -221,21 +221,21 @@ func (a pasteAPI) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Cre
 	return r
 }
 
-func (a pasteAPI) Leads(_ context.Context, e etcd.Endpoint, _ etcd.Credentials) guard.Answer {
+func (a pasteAPI) Leads(_ context.Context, e etcd.Endpoint, _ etcd.Credentials) snapshot.Answer {
 	switch isHidden := a.isFunction && a.w.seats[e.Index].hidden; {
 	case isHidden, !a.w.answerOf(e.Index).Reached:
-		return guard.Unknown
+		return snapshot.Unknown
 	case e.Index == a.w.leader:
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
 func (s *truth) seatOf(member uint64) int {
-	return slices.IndexFunc(s.seats[:], func(p seat) bool { return p.member == guard.ID(member) })
+	return slices.IndexFunc(s.seats[:], func(p seat) bool { return p.member == snapshot.ID(member) })
 }
 
-func (a pasteAPI) MoveLeader(_ context.Context, _ etcd.Endpoint, _ etcd.Credentials, to guard.ID) error {
+func (a pasteAPI) MoveLeader(_ context.Context, _ etcd.Endpoint, _ etcd.Credentials, to snapshot.ID) error {
 	i := a.w.seatOf(uint64(to))
 	if i < 0 || !a.w.serves(i) {
 		return errors.New("etcdserver: request timed out")
@@ -244,11 +244,11 @@ func (a pasteAPI) MoveLeader(_ context.Context, _ etcd.Endpoint, _ etcd.Credenti
 	return nil
 }
 
-func (a pasteAPI) Hashes(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) map[guard.ID]etcd.Hash {
-	hashes := map[guard.ID]etcd.Hash{}
+func (a pasteAPI) Hashes(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) map[snapshot.ID]snapshot.Hash {
+	hashes := map[snapshot.ID]snapshot.Hash{}
 	for _, e := range endpoints {
 		if m := a.w.answerOf(e.Index); m.Reached {
-			hashes[m.ID] = etcd.Hash{Revision: m.Last.Revision, Sum: 1}
+			hashes[m.ID] = snapshot.Hash{Revision: m.Last.Revision, Sum: 1}
 		}
 	}
 	return hashes
@@ -262,14 +262,14 @@ func (a pasteAPI) Administer(ctx context.Context, e etcd.Endpoint, login etcd.Cr
 	defer w.settle()
 	switch r := request.(type) {
 	case *pb.MoveLeaderRequest:
-		return a.MoveLeader(ctx, e, login, guard.ID(r.TargetID))
+		return a.MoveLeader(ctx, e, login, snapshot.ID(r.TargetID))
 	case *pb.MemberRemoveRequest:
 		i := w.seatOf(r.ID)
 		w.watchQuorum(i, func() { w.seats[i].member = 0 })
 	case *pb.MemberAddRequest:
 		i := slices.Index([]string{peerURL(0), peerURL(1), peerURL(2)}, r.PeerURLs[0])
 		p := &w.seats[i]
-		w.watchQuorum(i, func() { p.member, p.learner, p.unborn = guard.ID(w.next()), r.IsLearner, true })
+		w.watchQuorum(i, func() { p.member, p.learner, p.unborn = snapshot.ID(w.next()), r.IsLearner, true })
 	case *pb.MemberPromoteRequest:
 		i := w.seatOf(r.ID)
 		if !w.isConnected(i) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // This file says what happens to a cluster, and how a person then deals with it.
@@ -76,7 +76,7 @@ func ownerReverts(w *pasteWorld) {
 
 func ownerPauses(w *pasteWorld) {
 	w.tell("the owner pauses the rollout")
-	w.annotations[events.AnnotationPaused] = "true"
+	w.annotations[keys.AnnotationPaused] = "true"
 }
 
 func ownerScalesToZero(w *pasteWorld) {

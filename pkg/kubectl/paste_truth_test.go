@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/sim/statefulset"
 )
 
@@ -86,9 +86,9 @@ type seat struct {
 	readySince time.Time // or unready
 
 	drives [len(driveNames)]drive
-	copyOf guard.ID // the member whose data the volumes have; 0 if one is empty
+	copyOf snapshot.ID // the member whose data the volumes have; 0 if one is empty
 
-	member  guard.ID // 0 if it is not listed
+	member  snapshot.ID // 0 if it is not listed
 	learner bool
 	unborn  bool // it was added, and has never run
 
@@ -298,11 +298,11 @@ func (s *truth) isHeld(i int) bool {
 	if s.update == 0 || s.unmanaged { // a hold keeps nobody from the template that all had
 		return false
 	}
-	if s.annotations[events.AnnotationPaused] != "" {
+	if s.annotations[keys.AnnotationPaused] != "" {
 		return true
 	}
 	isLast := s.count(func(other int) bool { return other != i && s.seats[other].template == s.update }) == seatCount-1
-	isApproved := s.annotations[events.AnnotationLastMemberApproved] == s.revisionName(s.update)
+	isApproved := s.annotations[keys.AnnotationLastMemberApproved] == s.revisionName(s.update)
 	// The hold keeps one member that works, and the way back. It has no reason to keep one that is down.
 	p := s.seats[i]
 	isSound := s.works(p.template, i) && !p.ownCrash && !p.cutOff && !p.nodeAway && s.hasGoodCopy(i)

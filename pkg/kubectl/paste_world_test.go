@@ -14,10 +14,11 @@ import (
 	dynamicfake "k8s.io/client-go/dynamic/fake"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -43,7 +44,7 @@ type pasteWorld struct {
 func newPasteWorld(at site) *pasteWorld {
 	w := &pasteWorld{truth: newTruth(at), lastTold: map[string]string{}}
 	if !at.unmanaged {
-		w.annotations[events.AnnotationConfig] = "roll"
+		w.annotations[keys.AnnotationConfig] = "roll"
 	}
 	w.tell("the site: %+v", at)
 	w.check()
@@ -91,7 +92,7 @@ func (w *pasteWorld) check() {
 	const stepsAtOnce, leastPause, longestPause = 6, 30 * time.Second, 2 * time.Minute
 	api, ctx := pasteAPI{w, true}, context.Background()
 	observer := observe.Observer{
-		API: api, NewEtcdAPI: func(guard.Limits) members.API { return api },
+		API: api, NewEtcdAPI: func(snapshot.Limits) members.API { return api },
 		Clock: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler),
 	}
 	w.tellChange("truth", w.String(), w.String())
@@ -138,7 +139,7 @@ func (w *pasteWorld) plugin(answer string, args ...string) string {
 		return &plugin.Cluster{
 			Namespace: "db", Flags: cli.ClusterFlags(), Client: api.client(), API: api,
 			Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()),
-			Members: func(guard.Limits) members.API { return api }, Clock: func() time.Time { return w.now },
+			Members: func(snapshot.Limits) members.API { return api }, Clock: func() time.Time { return w.now },
 		}, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

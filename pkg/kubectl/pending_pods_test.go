@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -74,7 +74,7 @@ func wantOnce(t *testing.T, out string, texts ...string) {
 
 func TestAPodWithoutANodeShowsWhatItAsksForAndTheSchedulersWordsOnce(t *testing.T) {
 	c := haltedAtFirstPod(func(*appsv1.StatefulSet) {}, mountsItsClaim, func(p *corev1.Pod) { mountsItsClaim(p); asksForTheNewPool(p) })
-	c.members[2] = guard.Member{Problem: guard.Unreachable}
+	c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 	c.add(t, volumeInZone("etcd-2", "east-1b")...)
 	c.add(t, eventFrom("default-scheduler", 5, "FailedScheduling", noNodeFits+aboutPreemption),
 		eventFrom("karpenter", 6, "FailedScheduling", "incompatible with nodepool new"))
@@ -98,7 +98,7 @@ func TestARehearsalWithoutANodeShowsTheZoneOfTheMembersVolume(t *testing.T) {
 	const job = "etcd-rehearsal-1"
 	rehearsing := func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:54:00Z",` +
+		set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:54:00Z",` +
 			`"jobs":{"noNode":true,"current":{"kind":"rehearsal","name":"` + job + `","target":"` + newRevision + `","index":2,"seen":true}}}`
 	}
 	pod := newPod(0, "", asksForTheNewPool, func(p *corev1.Pod) {
@@ -106,8 +106,8 @@ func TestARehearsalWithoutANodeShowsTheZoneOfTheMembersVolume(t *testing.T) {
 		p.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: inZone("east-1b")}}
 	})
 	for name, report := range map[string]func(*appsv1.StatefulSet){
-		"waiting": reportedAs(roll.PhaseRolling, roll.ReasonRehearsing, "the rehearsal for etcd-2 runs as Job "+job+": "+noNodeFits),
-		"blocked": reportedAs(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "the rehearsal for etcd-2 does not pass: "+noNodeFits),
+		"waiting": reportedAs(rollout.PhaseRolling, rollout.ReasonRehearsing, "the rehearsal for etcd-2 runs as Job "+job+": "+noNodeFits),
+		"blocked": reportedAs(rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, "the rehearsal for etcd-2 does not pass: "+noNodeFits),
 	} {
 		c := newTestCluster(append(withPods(newStatefulSet(rehearsing, report), oldRevision), pod)...)
 		c.add(t, installationIn("db")...)
@@ -174,7 +174,7 @@ func TestARepeatingWarningOfANewPodShowsAtOnce(t *testing.T) {
 		c := newTestCluster(newStatefulSet(rolling(replaceStep)), newPod(0, oldRevision), newPod(1, oldRevision),
 			newPod(2, newRevision, beingSetUp), warning, eventFrom("karpenter", 15, "FailedScheduling", "no instance type fits"))
 		c.add(t, installationIn("db")...)
-		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), guard.Member{Problem: guard.Unreachable}
+		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), snapshot.Member{Problem: snapshot.Unreachable}
 		if test.hasProgress {
 			c.add(t, eventFrom("attachdetach-controller", 2, "SuccessfulAttachVolume", "attached"))
 		}

@@ -13,8 +13,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 	"github.com/etcdroll/etcdroll/test/mistakes"
 )
@@ -289,7 +289,7 @@ func TestPlanWithoutAClusterNamesWhyItHasNoVerdict(t *testing.T) {
 
 func TestAMissingSecretOfTheClientsHidesNoMistake(t *testing.T) {
 	withTLS := func(set *appsv1.StatefulSet) {
-		set.Annotations, set.Labels = nil, map[string]string{events.LabelManaged: "true"}
+		set.Annotations, set.Labels = nil, map[string]string{keys.LabelManaged: "true"}
 		withEtcd(func(c *corev1.Container) {
 			c.Args = []string{"--data-dir=/var/lib/etcd/data", "--listen-client-urls=https://0.0.0.0:2379", "--cert-file=/tls/tls.crt", "--key-file=/tls/tls.key"}
 			c.ReadinessProbe = nil

@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -79,9 +79,9 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 		"two conflicts":         {asManifest(withArguments("--wal-dir=/var/lib/etcd/w", "--quota-backend-bytes=5")), "DataMoves QuotaTooSmall", 2, 3},
 		"a skipped version":     {asManifest(withEtcd(func(c *corev1.Container) { c.Image = "x/etcd:v3.8.0" })), "UpgradeSupported", 1, 3},
 		"a new account":         {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
-		"wrong settings":        {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
+		"wrong settings":        {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
 		"a strict budget":       {asManifest() + budget, "DisruptionAllowed", 0, 0},
-		"a wave in words":       {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationWave: "two"} }), "AnnotationInvalid", 0, 0},
+		"a wave in words":       {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{keys.AnnotationWave: "two"} }), "AnnotationInvalid", 0, 0},
 		"no label":              {asManifest(func(s *appsv1.StatefulSet) { s.Labels = nil }), "LabelRemoved", 0, 0},
 		"other ordinals":        {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Ordinals = &appsv1.StatefulSetOrdinals{Start: 1} }), "OrdinalsChange", 1, 0},
 		"other pod labels":      {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Labels["app"] = "x" }), "SelectorMismatch", 1, 3},
@@ -168,12 +168,12 @@ func TestThePrintedOverridesAddUpAndWaiveNothingElse(t *testing.T) {
 		if len(findings) != open {
 			t.Fatalf("want %d findings: %v", open, findings)
 		}
-		set.Annotations[events.AnnotationPhase] = "Blocked"
+		set.Annotations[keys.AnnotationPhase] = "Blocked"
 		if shown := jsonOf(t, set, "status", "etcd")["findings"]; !reflect.DeepEqual(shown, findings) {
 			t.Errorf("status has %v, and plan %v", shown, findings)
 		}
-		_, value, _ := strings.Cut(findings[0].(map[string]any)["override"].(string), events.AnnotationOverride+"=")
-		set.Annotations[events.AnnotationOverride] = strings.Trim(value, "'")
+		_, value, _ := strings.Cut(findings[0].(map[string]any)["override"].(string), keys.AnnotationOverride+"=")
+		set.Annotations[keys.AnnotationOverride] = strings.Trim(value, "'")
 	}
 	if plan := jsonOf(t, set, "plan", "etcd"); plan["findings"] != nil || plan["problem"] != nil {
 		t.Errorf("%v", plan)
@@ -196,7 +196,7 @@ func TestPlanJudgesWithWhatTheFunctionMayRead(t *testing.T) {
 
 func TestPlanNamesTheFaultOfAConfigMapInTheFiles(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
-	cluster.in.WriteString(asManifest(func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{events.AnnotationConfig: "roll"} }))
+	cluster.in.WriteString(asManifest(func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{keys.AnnotationConfig: "roll"} }))
 	cluster.in.WriteString(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "roll"}, "data": {"config.yaml": 1}}`)
 	if code, text := cluster.run(t, "plan", "-f", "-"); code != plugin.ExitError || !golden.Matches(t, "a number", text) {
 		t.Errorf("exit code %d: %s", code, text)

@@ -14,10 +14,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -62,10 +62,10 @@ func TestAnUnadoptedStatefulSetIsNotRefusedForTheAccessThatEtcdrollLacks(t *test
 }
 
 // restartingEtcd2 returns a cluster in which etcdroll replaces etcd-2. pod is nil while neither the old nor the new one exists.
-func restartingEtcd2(phase roll.Phase, pod *corev1.Pod) *testCluster {
+func restartingEtcd2(phase rollout.Phase, pod *corev1.Pod) *testCluster {
 	set := newStatefulSet(changeTemplate)
-	set.Annotations[events.AnnotationPhase] = string(phase)
-	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+	set.Annotations[keys.AnnotationPhase] = string(phase)
+	set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(
 		`{"uid":"uid-set","seq":3,"target":%[1]q,"step":{"kind":"replace","index":2,"podUID":"old","target":%[1]q,"started":"2026-11-30T11:59:55Z"}}`, newRevision)
 	usedUp := &policyv1.PodDisruptionBudget{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "b"},
@@ -77,7 +77,7 @@ func restartingEtcd2(phase roll.Phase, pod *corev1.Pod) *testCluster {
 	}
 	cluster := newTestCluster(objects...)
 	cluster.members[0].Leader, cluster.members[1].Leader = memberID(0), memberID(0)
-	cluster.members[2] = guard.Member{Problem: guard.Unreachable, Detail: "Status: no connection"}
+	cluster.members[2] = snapshot.Member{Problem: snapshot.Unreachable, Detail: "Status: no connection"}
 	return cluster
 }
 
@@ -92,7 +92,7 @@ func TestPlanJudgesAChangeWhileEtcdrollRestartsAMember(t *testing.T) {
 		for files, want := range map[string]string{
 			harmless: "", harmless + strictBudget: "DisruptionAllowed", asManifest(withArguments("--wal-dir=/var/lib/etcd/w")): "DataMoves",
 		} {
-			cluster := restartingEtcd2(roll.PhaseRolling, pod)
+			cluster := restartingEtcd2(rollout.PhaseRolling, pod)
 			p, findings := propose(t, cluster, files)
 			if out := cluster.out.String(); findings != want || len(p.PodsToReplace) != 3 || strings.Count(out, "restarting etcd-2") != 1 {
 				t.Errorf("%s: want %q: %s", state, want, out)
@@ -128,9 +128,9 @@ func TestAHarmlessChangePassesAtEachMomentOfAHealthyRollout(t *testing.T) {
 }
 
 func TestARestartOfEtcdrollExcusesNoOtherFault(t *testing.T) {
-	secondIsDown := restartingEtcd2(roll.PhaseRolling, nil)
+	secondIsDown := restartingEtcd2(rollout.PhaseRolling, nil)
 	secondIsDown.members[1] = secondIsDown.members[2]
-	for name, cluster := range map[string]*testCluster{"a second member is down": secondIsDown, "halted": restartingEtcd2(roll.PhaseHalted, nil)} {
+	for name, cluster := range map[string]*testCluster{"a second member is down": secondIsDown, "halted": restartingEtcd2(rollout.PhaseHalted, nil)} {
 		if _, findings := propose(t, cluster, asManifest(withArguments("--log-level=debug"))); findings == "" {
 			t.Errorf("%s: %s", name, cluster.out.String())
 		}
@@ -175,9 +175,9 @@ func TestAnApplyKeepsWhatAnotherToolHasAdded(t *testing.T) {
 }
 
 func TestPlanPrintsTheResumeCommandOnce(t *testing.T) {
-	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
+	paused := func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }
 	reported := func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationReason] = "Paused", "Paused"
+		set.Annotations[keys.AnnotationPhase], set.Annotations[keys.AnnotationReason] = "Paused", "Paused"
 	}
 	for name, changes := range map[string][]func(*appsv1.StatefulSet){
 		"just paused": {changeTemplate, paused}, "paused": {changeTemplate, paused, reported}, "paused when idle": {markConverged, paused},
@@ -217,7 +217,7 @@ func TestAManifestIsRefusedForItsMistakesAndNotForMembersOutOfReach(t *testing.T
 	} {
 		cluster := clusterWithEtcdroll(newStatefulSet(markConverged))
 		for i := range cluster.members {
-			cluster.members[i] = guard.Member{Problem: guard.Unreachable}
+			cluster.members[i] = snapshot.Member{Problem: snapshot.Unreachable}
 		}
 		cluster.in.WriteString(asManifest(change))
 		code, _ := cluster.run(t, "plan", "-f", "-")
@@ -237,14 +237,14 @@ func TestACommandThatReachesNoMemberSaysWhyOnceAndBlamesNone(t *testing.T) {
 		"a manifest":          {newStatefulSet(markConverged), "plan -f -", plugin.ExitStop},
 		"plan at rest":        {newStatefulSet(markConverged), "plan etcd", plugin.ExitDone},
 		"plan of a rollout":   {newStatefulSet(changeTemplate), "plan etcd", plugin.ExitStop},
-		"plan during a step":  {restartingEtcd2(roll.PhaseRolling, nil).getStatefulSet(t), "plan etcd", plugin.ExitStop},
+		"plan during a step":  {restartingEtcd2(rollout.PhaseRolling, nil).getStatefulSet(t), "plan etcd", plugin.ExitStop},
 		"status at rest":      {newStatefulSet(markConverged), "status etcd", plugin.ExitDone},
 		"status in a rollout": {newStatefulSet(changeTemplate), "status etcd", plugin.ExitDone},
 		"before an adoption":  {unmanagedStatefulSet(), "adopt etcd", plugin.ExitStop},
 	} {
 		cluster := clusterWithEtcdroll(test.set)
 		for i := range cluster.members {
-			cluster.members[i] = guard.Member{Problem: guard.Unreachable, Detail: "Status: " + why}
+			cluster.members[i] = snapshot.Member{Problem: snapshot.Unreachable, Detail: "Status: " + why}
 		}
 		cluster.in.WriteString(asManifest(withArguments("--log-level=debug")))
 		code, text := cluster.run(t, strings.Fields(test.command)...)
@@ -257,9 +257,9 @@ func TestACommandThatReachesNoMemberSaysWhyOnceAndBlamesNone(t *testing.T) {
 }
 
 func TestPlanShowsNoNextStepWhileTheFunctionIsBlind(t *testing.T) {
-	for _, reason := range []roll.Reason{roll.ReasonNoMemberAnswers, roll.ReasonMemberUnreachable} {
-		set := newStatefulSet(changeTemplate, reportedAs(roll.PhaseBlocked, reason, "etcd-0 did not answer"))
-		set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+	for _, reason := range []rollout.Reason{rollout.ReasonNoMemberAnswers, rollout.ReasonMemberUnreachable} {
+		set := newStatefulSet(changeTemplate, reportedAs(rollout.PhaseBlocked, reason, "etcd-0 did not answer"))
+		set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(
 			`{"uid":"uid-set","seq":3,"target":%q,"blind":{"checked":"2026-11-30T11:59:55Z"}}`, newRevision)
 		cluster := clusterWithEtcdroll(set)
 		code, _ := cluster.run(t, "plan", "etcd")

@@ -13,9 +13,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -114,12 +115,12 @@ func refusalsOfFunction(t *testing.T, old, next *appsv1.StatefulSet, others stri
 	cluster.Now = time.Now() // for the certificates
 	set := cluster.StatefulSet
 	set.Annotations, set.Spec.Template = next.Annotations, next.Spec.Template
-	var list []guard.Peer
+	var list []snapshot.Peer
 	for i := range 3 {
 		name := fmt.Sprint("etcd-", i)
 		pod := cluster.Pods[name]
 		pod.Spec, pod.Labels["tier"] = old.Spec.Template.Spec, "store"
-		list = append(list, guard.Peer{ID: observetest.MemberID(i), Name: name, URLs: "https://" + name + ".etcd.db.svc:2380"})
+		list = append(list, snapshot.Peer{ID: fixture.MemberID(i), Name: name, URLs: "https://" + name + ".etcd.db.svc:2380"})
 	}
 	for _, m := range cluster.Members {
 		m.Peers = list
@@ -139,7 +140,7 @@ func refusalsOfFunction(t *testing.T, old, next *appsv1.StatefulSet, others stri
 		cluster.Services = append(cluster.Services, *service)
 	}
 	observer := observe.Observer{
-		API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: time.Now, Log: slog.New(slog.DiscardHandler),
+		API: cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return cluster }, Clock: time.Now, Log: slog.New(slog.DiscardHandler),
 	}
 	observed, _, err := observer.Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"})
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // withSpec sets fields of the spec from YAML, and removes those that are null.
@@ -186,7 +186,7 @@ func TestAMissingFieldTakesItsDefaultOnlyIfTheToolHasWrittenIt(t *testing.T) {
 	tooFew, unlocks, lostLabel := outcome{finding: "TooFewReplicas"}, outcome{finding: "PartitionUnlocks"}, outcome{finding: "LabelRemoved"}
 	doubt, alone := outcome{warning: "does not show whether the earlier one had it"}, outcome{warning: "Apply this alone"}
 	lostSettings := outcome{warning: "ConfigMap roll would no longer count"}
-	named := func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{events.AnnotationConfig: "roll"} }
+	named := func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{keys.AnnotationConfig: "roll"} }
 	for name, test := range map[string]struct {
 		older, byOthers, newer string
 		want                   map[string]outcome
@@ -278,7 +278,7 @@ func TestALockThatGoesIsRefusedOnlyWhileAPodCouldBeReplaced(t *testing.T) {
 
 func TestAPartitionThatEtcdrollHasLoweredIsNoFinding(t *testing.T) {
 	for partition, want := range map[string]string{"null": "", "3": "", "2": "", "1": "PartitionUnlocks"} {
-		cluster := restartingEtcd2(roll.PhaseRolling, nil)
+		cluster := restartingEtcd2(rollout.PhaseRolling, nil)
 		set := cluster.getStatefulSet(t)
 		set.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(2))
 		cluster.updateStatefulSet(t, set)

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func inPool(pool string) func(*appsv1.StatefulSet) {
@@ -76,7 +76,7 @@ func TestPlanNamesAHookThatCannotRun(t *testing.T) {
 	cronJob := func(allows string) *batchv1.CronJob {
 		return &batchv1.CronJob{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "CronJob"},
-			ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "backup", Annotations: map[string]string{events.AnnotationStatefulSet: allows}},
+			ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "backup", Annotations: map[string]string{keys.AnnotationStatefulSet: allows}},
 		}
 	}
 	lists := func(name string) runtime.Object {

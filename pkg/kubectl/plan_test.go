@@ -8,9 +8,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -67,7 +68,7 @@ func TestPlanShowsEachFailureInOneShape(t *testing.T) {
 		return newTestCluster(withPods(newStatefulSet(changes...), oldRevision)...)
 	}
 	silent := with(changeTemplate)
-	silent.members[1] = guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}
+	silent.members[1] = snapshot.Member{Problem: snapshot.Unreachable, Detail: "connection refused"}
 	for name, c := range map[string]*testCluster{
 		"a halt":          with(markHalted),
 		"a refusal":       with(changeTemplate, withArguments("--wal-dir=/var/lib/etcd/w")),
@@ -82,7 +83,7 @@ func TestPlanShowsEachFailureInOneShape(t *testing.T) {
 
 func TestPlanExitsWith2IfAGateFails(t *testing.T) {
 	cluster := clusterWithConfig(changeTemplate, "")
-	cluster.members[0] = guard.Member{Detail: "Status: no connection to 10.0.0.1:2379: connection refused"}
+	cluster.members[0] = snapshot.Member{Detail: "Status: no connection to 10.0.0.1:2379: connection refused"}
 	p, code := runPlan(t, cluster)
 	if code != plugin.ExitStop {
 		t.Errorf("exit code %d", code)
@@ -142,7 +143,7 @@ func clusterDuringRollout(newPods, leader int) *testCluster {
 func TestPlanCountsLeaderMovesWhileAMemberStarts(t *testing.T) {
 	const newPods, leader = 1, 0
 	cluster := clusterDuringRollout(newPods, leader)
-	cluster.members[2] = guard.Member{Detail: "Status: no connection"}
+	cluster.members[2] = snapshot.Member{Detail: "Status: no connection"}
 	if p, _ := runPlan(t, cluster); p.MovesToCome == nil || *p.MovesToCome != 1 {
 		t.Errorf("leader moves to come %v, want 1", p.MovesToCome)
 	}
@@ -177,7 +178,7 @@ func TestPlanNamesARefusalAsStatusDoes(t *testing.T) {
 func markRefused(set *appsv1.StatefulSet) {
 	changeTemplate(set)
 	reportedAs("Blocked", "GatesFailed", "ChangeSafe: the template is wrong")(set)
-	set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
+	set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
 }
 
 func TestPlanDoesNotRepeatThePhase(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func TestARefusalOfFilesHasTheWayOutThatFits(t *testing.T) {
@@ -53,14 +53,14 @@ func TestAnObjectThatTheFilesLackGetsOneNoteAndAWarningIfItIsNew(t *testing.T) {
 func TestPlanRecallsWhatHasHappenedToATemplate(t *testing.T) {
 	record := func(target, fields string) func(*appsv1.StatefulSet) {
 		return func(set *appsv1.StatefulSet) {
-			set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + target + `",` + fields + "}"
+			set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + target + `",` + fields + "}"
 		}
 	}
 	debug := withArguments("--log-level=debug")
 	failed := newStatefulSet(changeTemplate, debug, record(newRevision, `"jobs":{"rehearsal":{"failure":"no such image"}}`))
 	restored := newStatefulSet(markConverged, record(oldRevision, `"done":true,"startedRefused":{"cause":"DataMoves"}`))
 	reverted := newStatefulSet(markConverged, record(oldRevision, `"done":true`))
-	reverted.Annotations[events.AnnotationHistory] = `[{"target":"` + newRevision +
+	reverted.Annotations[keys.AnnotationHistory] = `[{"target":"` + newRevision +
 		`","superseded":true,"stops":[{"phase":"Blocked","reason":"RehearsalFailed"}]}]`
 	template, _ := json.Marshal(failed)
 	revision := &appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: template}, ObjectMeta: metav1.ObjectMeta{

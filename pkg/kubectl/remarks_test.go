@@ -7,8 +7,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -38,8 +38,8 @@ func TestAWarningDoesNotFailThePlanOfAManifest(t *testing.T) {
 func TestWhoMayReadOnlyTheStatefulSetSeesTheWarningsOfItsTemplate(t *testing.T) {
 	recorded := func(s *appsv1.StatefulSet) {
 		markConverged(s)
-		record := s.Annotations[events.AnnotationRollout]
-		s.Annotations[events.AnnotationRollout] = `{"remarks":{"warnings":["X is ignored"],"notes":["save a snapshot"]},` + record[1:]
+		record := s.Annotations[keys.AnnotationRollout]
+		s.Annotations[keys.AnnotationRollout] = `{"remarks":{"warnings":["X is ignored"],"notes":["save a snapshot"]},` + record[1:]
 	}
 	cluster := newTestCluster(newStatefulSet(recorded))
 	if code, text := runWait(t, cluster); code != plugin.ExitDone || cluster.errOut.String() != "warning: X is ignored\n" {
@@ -53,8 +53,8 @@ func TestWhoMayReadOnlyTheStatefulSetSeesTheWarningsOfItsTemplate(t *testing.T) 
 
 func TestWaitWarnsIfARestoreHasStartedARefusedTemplate(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
-		record := s.Annotations[events.AnnotationRollout]
-		s.Annotations[events.AnnotationRollout] = `{"startedRefused":{"cause":"DataMoves","base":"etcd-1"},` + record[1:]
+		record := s.Annotations[keys.AnnotationRollout]
+		s.Annotations[keys.AnnotationRollout] = `{"startedRefused":{"cause":"DataMoves","base":"etcd-1"},` + record[1:]
 	}))
 	if code, _ := runWait(t, cluster); code != plugin.ExitDone || !strings.Contains(cluster.errOut.String(), "had refused") {
 		t.Errorf("exit code %d: %s", code, cluster.errOut.String())

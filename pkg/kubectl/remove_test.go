@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -36,15 +36,15 @@ func isMarkedOrLocked(set *appsv1.StatefulSet) bool {
 // markRolling marks a rollout to oldRevision as not finished. If all pods run oldRevision, this means that
 // etcdroll still checks the last one.
 func markRolling(s *appsv1.StatefulSet) {
-	s.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
-	s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","started":"2026-11-30T11:55:48Z"}`
+	s.Annotations[keys.AnnotationPhase] = string(rollout.PhaseRolling)
+	s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","started":"2026-11-30T11:55:48Z"}`
 }
 
 // Labels and annotations that are not for etcdroll stay.
 func TestRemoveUnlocksAndRemovesEveryMark(t *testing.T) {
 	original := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationConfig] = "tuned"
-		s.Annotations[events.AnnotationPaused] = "true"
+		s.Annotations[keys.AnnotationConfig] = "tuned"
+		s.Annotations[keys.AnnotationPaused] = "true"
 		s.Labels["team"] = "storage"
 		s.Annotations["example.com/contact"] = "storage@example.com"
 	})
@@ -110,10 +110,10 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 		return newStatefulSet(append([]func(*appsv1.StatefulSet){markConverged}, changes...)...)
 	}
 	notReady := newPod(1, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
-	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonGatesFailed, "a gate fails")
+	blocked := reportedAs(rollout.PhaseBlocked, rollout.ReasonGatesFailed, "a gate fails")
 	withoutLastPod := withPods(converged(), oldRevision)[:3]
 	evicting := func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","eviction":{"index":1,"podUID":"uid-1","at":"2026-11-30T11:59:58Z"}}`
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","eviction":{"index":1,"podUID":"uid-1","at":"2026-11-30T11:59:58Z"}}`
 	}
 	for name, c := range map[string]struct {
 		objects []runtime.Object
@@ -256,8 +256,8 @@ func TestRemoveSaysWhatToChangeInManifests(t *testing.T) {
 // During a pause, the function does not write that the eviction is over.
 func TestRemoveWorksAfterARestartDuringAPause(t *testing.T) {
 	set := newStatefulSet(markConverged)
-	set.Annotations[events.AnnotationPaused] = "true"
-	set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `",
+	set.Annotations[keys.AnnotationPaused] = "true"
+	set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `",
 		"started":"2026-11-30T11:59:55Z","eviction":{"index":1,"podUID":"gone","at":"2026-11-30T11:59:55Z"}}`
 	cluster := newTestCluster(append(installationIn("db"), withPods(set, oldRevision)...)...)
 	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {

@@ -9,22 +9,22 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 // addToRecord adds JSON fields to the record of the rollout.
 func addToRecord(set *appsv1.StatefulSet, fields string) {
-	set.Annotations[events.AnnotationRollout] = strings.TrimSuffix(set.Annotations[events.AnnotationRollout], "}") + "," + fields + "}"
+	set.Annotations[keys.AnnotationRollout] = strings.TrimSuffix(set.Annotations[keys.AnnotationRollout], "}") + "," + fields + "}"
 }
 
 // recoveredCluster is halted because of etcd-2, which has started since.
 func recoveredCluster(autoResume bool) *testCluster {
 	set := newStatefulSet(markHalted, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationMessage] = "the cause is gone, and all members are healthy"
+		s.Annotations[keys.AnnotationMessage] = "the cause is gone, and all members are healthy"
 		addToRecord(s, fmt.Sprintf(`"recovery":{"haltMessage":"etcd-2 is not Ready","healthy":true,"causeGone":true,"autoResume":%t}`, autoResume))
 	})
 	return newTestCluster(set, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision))
@@ -34,7 +34,7 @@ func TestAHaltWhoseCauseIsGoneAdvisesOnlyToResume(t *testing.T) {
 	for _, reachable := range []bool{true, false} {
 		cluster := recoveredCluster(false)
 		if !reachable {
-			cluster.members = slices.Repeat([]guard.Member{{}}, 3)
+			cluster.members = slices.Repeat([]snapshot.Member{{}}, 3)
 		}
 		code, says := runWait(t, cluster)
 		if code != plugin.ExitStop || !golden.Matches(t, fmt.Sprint("wait, reachable ", reachable), says) {
@@ -61,7 +61,7 @@ func TestHistoryShowsUnguardedRestarts(t *testing.T) {
 	const unguarded = `"unguarded":[{"index":2,"at":"2026-11-30T11:01:00Z"}]`
 	set := newStatefulSet(rolling(replaceStep), func(s *appsv1.StatefulSet) {
 		addToRecord(s, unguarded)
-		s.Annotations[events.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:10Z",` + unguarded + `}]`
+		s.Annotations[keys.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:10Z",` + unguarded + `}]`
 	})
 	if out := showHistory(t, set); strings.Count(out, "unguarded") != 2 || !golden.Matches(t, "", out) {
 		t.Error(out)
@@ -77,16 +77,16 @@ func TestHistoryShowsUnguardedRestarts(t *testing.T) {
 func TestPlanUsesTheRightsOfTheFunctionForARepair(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*testCluster)
-		reason roll.Reason
+		reason rollout.Reason
 		notes  int
 	}{
-		"the function has them": {func(*testCluster) {}, roll.ReasonCurrentRevisionSet, 0},
-		"it lacks one":          {func(c *testCluster) { denyRollFn(c, "patch statefulsets/status") }, roll.ReasonOtherPodBroken, 0},
-		"the user may not ask":  {func(c *testCluster) { c.forbid("create", "localsubjectaccessreviews") }, roll.ReasonOtherPodBroken, 1},
+		"the function has them": {func(*testCluster) {}, rollout.ReasonCurrentRevisionSet, 0},
+		"it lacks one":          {func(c *testCluster) { denyRollFn(c, "patch statefulsets/status") }, rollout.ReasonOtherPodBroken, 0},
+		"the user may not ask":  {func(c *testCluster) { c.forbid("create", "localsubjectaccessreviews") }, rollout.ReasonOtherPodBroken, 1},
 	} {
 		cluster := clusterWithEtcdroll(newStatefulSet(markConverged, changeTemplate))
 		cluster.updatePod(t, newPod(0, oldRevision, imageMissing))
-		cluster.members[0] = guard.Member{}
+		cluster.members[0] = snapshot.Member{}
 		c.change(cluster)
 		cluster.run(t, "plan", "etcd", "-o", "json")
 		var plan struct {
@@ -95,7 +95,7 @@ func TestPlanUsesTheRightsOfTheFunctionForARepair(t *testing.T) {
 		}
 		err := json.Unmarshal(cluster.out.Bytes(), &plan)
 		promotes := plan.Next.CurrentRevision == newRevision
-		if err != nil || plan.Next.Reason != string(c.reason) || len(plan.Notes) != c.notes || promotes != (c.reason == roll.ReasonCurrentRevisionSet) {
+		if err != nil || plan.Next.Reason != string(c.reason) || len(plan.Notes) != c.notes || promotes != (c.reason == rollout.ReasonCurrentRevisionSet) {
 			t.Errorf("%s: %+v, %v", name, plan, err)
 		}
 	}
@@ -103,16 +103,16 @@ func TestPlanUsesTheRightsOfTheFunctionForARepair(t *testing.T) {
 
 func TestOutOfSpaceAdvisesOnlyToDisarm(t *testing.T) {
 	set := newStatefulSet(markConverged, changeTemplate, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhaseBlocked), string(roll.ReasonOutOfSpace)
-		s.Annotations[events.AnnotationMessage] = "every database has room"
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["NoAlarms"]}`
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = string(rollout.PhaseBlocked), string(rollout.ReasonOutOfSpace)
+		s.Annotations[keys.AnnotationMessage] = "every database has room"
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["NoAlarms"]}`
 	})
 	for _, command := range []string{"status", "plan"} {
 		cluster := newTestCluster(withPods(set, oldRevision)...)
-		cluster.alarms = []guard.Alarm{noSpace(memberID(0))}
+		cluster.alarms = []snapshot.Alarm{noSpace(memberID(0))}
 		cluster.run(t, command, "etcd")
 		out := cluster.out.String()
-		if !strings.Contains(out, "kubectl etcdroll disarm etcd -n db\n") || strings.Contains(out, events.AnnotationOverride) || !golden.Matches(t, command, out) {
+		if !strings.Contains(out, "kubectl etcdroll disarm etcd -n db\n") || strings.Contains(out, keys.AnnotationOverride) || !golden.Matches(t, command, out) {
 			t.Error(out)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestTwoPeopleBothSeeThatAReplacementIsDone(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTwoPeopleBothSeeThatAReplacementIsDone(t *testing.T) {
 			}
 			w.afterChange = func() {
 				if entry := w.entry(1); entry != nil && entry.ID != memberID(1) && !entry.Learner {
-					w.edit(func(set *appsv1.StatefulSet) { delete(set.Annotations, events.AnnotationReplacing) })
+					w.edit(func(set *appsv1.StatefulSet) { delete(set.Annotations, keys.AnnotationReplacing) })
 				}
 			}
 			w.expects(line, 0, "somebody else", "is a voter again")
@@ -31,9 +31,9 @@ func TestTwoPeopleBothSeeThatAReplacementIsDone(t *testing.T) {
 
 func TestAMemberThatWasReplacedByHandIsOnlyAccepted(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
-		w.editRecord(func(r *roll.Record) {
+		w.editRecord(func(r *rollout.Record) {
 			r.Done, r.Cluster, r.UnplannedElections = false, 77, 1
-			r.Members = map[int]guard.ID{0: memberID(0), 1: memberID(1), 2: memberID(2)}
+			r.Members = map[int]snapshot.ID{0: memberID(0), 1: memberID(1), 2: memberID(2)}
 		})
 		w.repairByHand(1)
 		w.expects("replace-member etcd etcd-2 --yes", 2, "is healthy")
@@ -47,8 +47,8 @@ func TestAMemberThatWasReplacedByHandIsOnlyAccepted(t *testing.T) {
 func TestAReplacementEndsWithTheRevertAndTheResume(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.hasTwoTemplates(foundsCluster, asItIs)
-		w.edit(func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" })
-		w.editRecord(func(r *roll.Record) { r.Base = oldRevision })
+		w.edit(func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" })
+		w.editRecord(func(r *rollout.Record) { r.Base = oldRevision })
 		w.places[1].disk = disk{}
 		probePasses, usual := time.Now().Add(12*time.Second), w.editPod
 		w.editPod = func(i int, pod *corev1.Pod) {
@@ -93,7 +93,7 @@ func TestAnUnfinishedReplacementNamesTheMissingVolume(t *testing.T) {
 func TestAReplacementWarnsOfAPausedTemplateThatChangesMoreThanItNeeds(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.hasTwoTemplates(foundsCluster, func(spec *corev1.PodSpec) { spec.PriorityClassName = "high" })
-		w.edit(func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" })
+		w.edit(func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" })
 		w.places[1].disk = disk{}
 		w.expects(replaceSecond+" --dry-run", 0, "ahead of the end of the pause")
 	})
@@ -107,13 +107,13 @@ func TestTheLastOfSeveralMovesAcceptsThePauseAndEndsWithTheRevert(t *testing.T) 
 		w.hasTwoTemplates(foundsCluster, asItIs)
 		w.places[0].template, w.places[2].template = newRevision, newRevision
 		w.edit(func(set *appsv1.StatefulSet) {
-			set.Annotations[events.AnnotationPaused], set.Status.CurrentRevision = "true", newRevision
+			set.Annotations[keys.AnnotationPaused], set.Status.CurrentRevision = "true", newRevision
 		})
-		w.editRecord(func(r *roll.Record) { r.Done, r.Target, r.Base = false, newRevision, oldRevision })
+		w.editRecord(func(r *rollout.Record) { r.Done, r.Target, r.Base = false, newRevision, oldRevision })
 		probePasses, usual := time.Now().Add(12*time.Second), w.editPod
 		w.editPod = func(i int, pod *corev1.Pod) {
 			usual(i, pod)
-			isReplaced := len(w.deleted) > 0 && w.storedSet().Annotations[events.AnnotationReplacing] == ""
+			isReplaced := len(w.deleted) > 0 && w.storedSet().Annotations[keys.AnnotationReplacing] == ""
 			if isReplaced && time.Now().Before(probePasses) {
 				pod.Status.Conditions[0].Status = corev1.ConditionFalse
 				w.edit(markConverged)

@@ -13,9 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -55,16 +56,16 @@ func wantsNode(name string) func(*corev1.PodSpec) {
 	return func(spec *corev1.PodSpec) { spec.NodeSelector = map[string]string{corev1.LabelHostname: name} }
 }
 
-func (w *dataWorld) record() roll.Record { return observe.Read(w.storedSet(), nil, noon).Record }
+func (w *dataWorld) record() rollout.Record { return observe.Read(w.storedSet(), nil, noon).Record }
 
-func (w *dataWorld) editRecord(change func(*roll.Record)) {
+func (w *dataWorld) editRecord(change func(*rollout.Record)) {
 	record := w.record()
 	change(&record)
 	text, err := stored.EncodeRecord(record)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.edit(func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationRollout] = text })
+	w.edit(func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationRollout] = text })
 }
 
 // The world fails the test if the leader is removed.
@@ -99,16 +100,18 @@ func TestAGoodCopyStaysUnlessAllElseIsWell(t *testing.T) {
 		"etcd-4 did not answer": func(w *dataWorld) { w.places[4].down = true },
 		"etcd-3 has lost":       func(w *dataWorld) { w.places[3].rot = 1 },
 		"without --yes":         func(w *dataWorld) { w.hashesFail = true },
-		"alarm NOSPACE":         func(w *dataWorld) { w.alarms = []guard.Alarm{{Kind: guard.AlarmNoSpace, Text: "NOSPACE"}} },
+		"alarm NOSPACE":         func(w *dataWorld) { w.alarms = []snapshot.Alarm{{Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}} },
 		"about to restart": func(w *dataWorld) {
-			w.editRecord(func(r *roll.Record) { r.Eviction = &roll.Eviction{Index: 2, PodUID: "2", At: noon.Add(-time.Second)} })
+			w.editRecord(func(r *rollout.Record) {
+				r.Eviction = &rollout.Eviction{Index: 2, PodUID: "2", At: noon.Add(-time.Second)}
+			})
 		},
 		"restart a member": func(w *dataWorld) {
 			w.edit(func(set *appsv1.StatefulSet) { *set.Spec.UpdateStrategy.RollingUpdate.Partition = 4 })
 		},
 		"failed its rehearsal": func(w *dataWorld) {
 			w.hasTwoTemplates(asItIs, wantsNode("node-2"))
-			w.editRecord(func(r *roll.Record) { r.Target, r.Jobs.Refused = newRevision, true })
+			w.editRecord(func(r *rollout.Record) { r.Target, r.Jobs.Refused = newRevision, true })
 		},
 	} {
 		inWorld(t, 5, nil, func(w *dataWorld) {
@@ -178,7 +181,7 @@ func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 		w.expects(moveSecond, 0)
 		seen := observe.Read(atRemoval, func(name string) *corev1.Pod { return pods[ordinalOf(name)] }, noon)
 		seen.Intent = roll.Intent{Kind: roll.Evict, PodUID: string(pods[2].UID)}
-		if d := roll.Next(seen); d.Reason != roll.ReasonEvicting {
+		if d := roll.Next(seen); d.Reason != rollout.ReasonEvicting {
 			w.t.Errorf("%+v", d)
 		}
 	})
@@ -187,11 +190,13 @@ func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 // findsNoNode blocks the rollout at the rehearsal for etcd-2.
 func (w *dataWorld) findsNoNode(selected string) {
 	w.hasTwoTemplates(asItIs, wantsNode(selected))
-	w.editRecord(func(r *roll.Record) { r.Done, r.Target, r.Base, r.Jobs.NoNode = false, newRevision, oldRevision, true })
+	w.editRecord(func(r *rollout.Record) {
+		r.Done, r.Target, r.Base, r.Jobs.NoNode = false, newRevision, oldRevision, true
+	})
 	w.edit(func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
-		set.Annotations[events.AnnotationReason] = string(roll.ReasonRehearsalFailed)
-		set.Annotations[events.AnnotationMessage] = "0/3 nodes are available"
+		set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseBlocked)
+		set.Annotations[keys.AnnotationReason] = string(rollout.ReasonRehearsalFailed)
+		set.Annotations[keys.AnnotationMessage] = "0/3 nodes are available"
 	})
 }
 

@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -17,7 +17,7 @@ import (
 func withLostMember(note string, flags ...string) *testCluster {
 	joins := withArguments(append([]string{"--name=etcd-1", "--initial-cluster-state=existing", "--initial-cluster=etcd-0=http://p0,etcd-1=http://p1,etcd-2=http://p2"}, flags...)...)
 	set := newStatefulSet(markConverged, joins)
-	set.Annotations[events.AnnotationReplacing] = note
+	set.Annotations[keys.AnnotationReplacing] = note
 	set.Spec.VolumeClaimTemplates = append(set.Spec.VolumeClaimTemplates, corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "backups"}})
 	claim := func(name string) runtime.Object {
 		return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name, UID: "present"}}
@@ -27,7 +27,7 @@ func withLostMember(note string, flags ...string) *testCluster {
 	for i := range c.members[2].Peers {
 		c.members[2].Peers[i].URLs = fmt.Sprint("http://p", i)
 	}
-	c.members[1] = guard.Member{}
+	c.members[1] = snapshot.Member{}
 	return c
 }
 
@@ -38,7 +38,9 @@ func TestReplaceMemberPlansOnlyWhatIsSafe(t *testing.T) {
 		return c
 	}
 	serves := func(c *testCluster) { c.members[1] = newTestCluster().members[1] }
-	corrupt := func(i int) []guard.Alarm { return []guard.Alarm{{Member: memberID(i), Kind: guard.AlarmCorrupt}} }
+	corrupt := func(i int) []snapshot.Alarm {
+		return []snapshot.Alarm{{Member: memberID(i), Kind: snapshot.AlarmCorrupt}}
+	}
 	for name, test := range map[string]struct {
 		cluster *testCluster
 		code    int
@@ -47,7 +49,7 @@ func TestReplaceMemberPlansOnlyWhatIsSafe(t *testing.T) {
 		"a corrupt member":             {with(func(c *testCluster) { serves(c); c.alarms = corrupt(1) }), 0},
 		"the new member is down too":   {withLostMember(`{"pod":"etcd-1","member":"99","peerURLs":"http://p1","claims":{"data-etcd-1":"earlier"}}`), 0},
 		"a healthy member":             {with(serves), 2},
-		"another member is down":       {with(func(c *testCluster) { c.members[0] = guard.Member{} }), 2},
+		"another member is down":       {with(func(c *testCluster) { c.members[0] = snapshot.Member{} }), 2},
 		"another member is behind":     {with(func(c *testCluster) { c.members[0].Last.Applied = 50 }), 2},
 		"an alarm without hashes":      {with(func(c *testCluster) { c.alarms = corrupt(0) }), 0},
 		"a member without a pod":       {with(func(c *testCluster) { c.members[2].Peers = peers(4) }), 2},

@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/restart"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -52,7 +52,7 @@ func runRestart(t *testing.T, webhook bool, args ...string) (evicted []string, c
 		cluster.Evict = func(ctx context.Context, pod *corev1.Pod, dryRun bool) ([]string, error) {
 			switch {
 			case dryRun && webhook:
-				return []string{events.EvictionReviewed}, nil
+				return []string{keys.EvictionReviewed}, nil
 			case dryRun:
 				return nil, nil // without the warning
 			case webhook && !refused[pod.Name]:
@@ -103,7 +103,7 @@ func TestRestartRefusesAPodOfAnotherStatefulSet(t *testing.T) {
 // An eviction is no rollout, so status must not ask the user to check the installation.
 func TestStatusExplainsAnEviction(t *testing.T) {
 	set := newStatefulSet(markConverged)
-	set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`, `"eviction":{"index":2,"podUID":"uid-2"}`, 1)
+	set.Annotations[keys.AnnotationRollout] = strings.Replace(set.Annotations[keys.AnnotationRollout], `"done":true`, `"eviction":{"index":2,"podUID":"uid-2"}`, 1)
 	cluster := clusterWithEtcdroll(set)
 	if cluster.run(t, "status", "etcd"); !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())

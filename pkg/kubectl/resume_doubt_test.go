@@ -7,15 +7,15 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestResumeForgetsWhatHoldsTheDrainOfABlindFunction(t *testing.T) {
 	doubts := func(s *appsv1.StatefulSet) {
-		record, _ := json.Marshal(roll.Record{UID: "uid-set", Seq: 7, Target: s.Status.UpdateRevision, Doubt: &roll.Doubt{ID: "doubt-5"}})
-		s.Annotations[events.AnnotationRollout] = string(record)
+		record, _ := json.Marshal(rollout.Record{UID: "uid-set", Seq: 7, Target: s.Status.UpdateRevision, Doubt: &rollout.Doubt{ID: "doubt-5"}})
+		s.Annotations[keys.AnnotationRollout] = string(record)
 	}
 	for name, test := range map[string]struct {
 		set         *appsv1.StatefulSet
@@ -37,7 +37,7 @@ func TestResumeForgetsWhatHoldsTheDrainOfABlindFunction(t *testing.T) {
 		if (code == plugin.ExitDone) != forgets || strings.Contains(text, "forgets the faults") != forgets {
 			t.Errorf("%s: exit code %d:\n%s", name, code, text)
 		}
-		if annotations[events.AnnotationResume] != test.token || events.IsPaused(annotations) != test.staysPaused {
+		if annotations[keys.AnnotationResume] != test.token || keys.IsPaused(annotations) != test.staysPaused {
 			t.Errorf("%s: %v", name, annotations)
 		}
 	}

@@ -6,29 +6,29 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 func changeTemplateAndPause(s *appsv1.StatefulSet) {
 	changeTemplate(s)
-	s.Annotations[events.AnnotationPaused] = "true"
+	s.Annotations[keys.AnnotationPaused] = "true"
 }
 
 func TestPauseNamesTheStepThatEtcdrollCompletes(t *testing.T) {
 	set := newStatefulSet(func(s *appsv1.StatefulSet) {
 		changeTemplate(s)
-		s.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z","step":{"kind":"replace","index":2,"podUID":"x","partition":2,"started":"2026-11-30T11:59:20Z"}}`
+		s.Annotations[keys.AnnotationPhase] = string(rollout.PhaseRolling)
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z","step":{"kind":"replace","index":2,"podUID":"x","partition":2,"started":"2026-11-30T11:59:20Z"}}`
 	})
 	cluster := newTestCluster(withPods(set, oldRevision)...)
 	if code, text := cluster.run(t, "pause", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if cluster.getStatefulSet(t).Annotations[events.AnnotationPaused] != "true" || !golden.Matches(t, "", cluster.out.String()) {
+	if cluster.getStatefulSet(t).Annotations[keys.AnnotationPaused] != "true" || !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%v: %s", cluster.getStatefulSet(t).Annotations, cluster.out.String())
 	}
 }
@@ -39,7 +39,7 @@ func TestResumeShowsTheHaltAndWhatComesNext(t *testing.T) {
 		t.Fatal(text)
 	}
 	id := newRevision + "-7"
-	if cluster.getStatefulSet(t).Annotations[events.AnnotationResume] != id {
+	if cluster.getStatefulSet(t).Annotations[keys.AnnotationResume] != id {
 		t.Errorf("annotations %v", cluster.getStatefulSet(t).Annotations)
 	}
 	if !golden.Matches(t, "", cluster.out.String()) {
@@ -49,7 +49,7 @@ func TestResumeShowsTheHaltAndWhatComesNext(t *testing.T) {
 
 func TestResumeNamesTheGatesThatFail(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(markHalted), oldRevision)...)
-	cluster.members[1] = guard.Member{Detail: "Status: no connection"}
+	cluster.members[1] = snapshot.Member{Detail: "Status: no connection"}
 	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
@@ -63,17 +63,17 @@ func TestResumeEndsAPause(t *testing.T) {
 	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if _, has := cluster.getStatefulSet(t).Annotations[events.AnnotationPaused]; has {
+	if _, has := cluster.getStatefulSet(t).Annotations[keys.AnnotationPaused]; has {
 		t.Error("still paused")
 	}
 }
 
 func TestResumeRepeatsAFailedRehearsal(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(changeTemplateAndPause, func(s *appsv1.StatefulSet) {
-		delete(s.Annotations, events.AnnotationPaused)
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", "RehearsalFailed"
+		delete(s.Annotations, keys.AnnotationPaused)
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Blocked", "RehearsalFailed"
 	}), oldRevision)...)
-	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone || cluster.getStatefulSet(t).Annotations[events.AnnotationResume] == "" {
+	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone || cluster.getStatefulSet(t).Annotations[keys.AnnotationResume] == "" {
 		t.Error(text)
 	}
 }
@@ -86,9 +86,9 @@ func TestResumeFailsIfThereIsNothingToResume(t *testing.T) {
 		"neither halted nor paused": {newStatefulSet(markConverged), nil},
 		"a template without approval": {newStatefulSet(func(s *appsv1.StatefulSet) {
 			changeTemplateAndPause(s)
-			delete(s.Annotations, events.AnnotationPaused)
-			s.Annotations[events.AnnotationApproved] = oldRevision
-			s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhasePaused), "NotApproved"
+			delete(s.Annotations, keys.AnnotationPaused)
+			s.Annotations[keys.AnnotationApproved] = oldRevision
+			s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = string(rollout.PhasePaused), "NotApproved"
 		}), nil},
 		"another halt":              {newStatefulSet(markHalted), []string{"--halt-id=other"}},
 		"a halt that has ended":     {newStatefulSet(changeTemplateAndPause), []string{"--halt-id=other"}},

@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -18,7 +18,7 @@ func clusterWithGroups() *testCluster {
 	return newTestCluster(
 		newStatefulSet(markConverged, in("good", "a")), newStatefulSet(markConverged, in("good", "b")),
 		newStatefulSet(markHalted, in("bad", "halted")), beforeWindow(trialPassed+untilSaturday, in("bad", "late")),
-		newStatefulSet(in("good", "foreign"), func(s *appsv1.StatefulSet) { delete(s.Labels, events.LabelManaged) }))
+		newStatefulSet(in("good", "foreign"), func(s *appsv1.StatefulSet) { delete(s.Labels, keys.LabelManaged) }))
 }
 
 func (c *testCluster) setsWith(t *testing.T, annotation string) string {
@@ -80,14 +80,14 @@ func TestASelectionPausesEachSetAndResumesOnlyPauses(t *testing.T) {
 		c.out.Reset()
 		c.errOut.Reset()
 		code, text := c.run(t, strings.Fields(step.line)...)
-		if paused := c.setsWith(t, events.AnnotationPaused); code != step.code || paused != step.paused {
+		if paused := c.setsWith(t, keys.AnnotationPaused); code != step.code || paused != step.paused {
 			t.Errorf("%s: exit code %d, paused: %s: %s", step.line, code, paused, text)
 		}
 		if !golden.Matches(t, step.line, c.out.String()+c.errOut.String()+text) {
 			t.Error(step.line)
 		}
 	}
-	if resumed := c.setsWith(t, events.AnnotationResume); resumed != "" {
+	if resumed := c.setsWith(t, keys.AnnotationResume); resumed != "" {
 		t.Errorf("a selection has resumed %s", resumed)
 	}
 }
@@ -95,7 +95,7 @@ func TestASelectionPausesEachSetAndResumesOnlyPauses(t *testing.T) {
 // Case ET-16 in test/cases.
 func TestASelectionOfOneSetEndsNoHalt(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markHalted))
-	if code, text := c.run(t, "resume", "--all"); code != 1 || c.setsWith(t, events.AnnotationResume) != "" {
+	if code, text := c.run(t, "resume", "--all"); code != 1 || c.setsWith(t, keys.AnnotationResume) != "" {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -103,13 +103,13 @@ func TestASelectionOfOneSetEndsNoHalt(t *testing.T) {
 func TestASelectionListsEachBlockThatItsNameAloneWouldEnd(t *testing.T) {
 	for _, reason := range []string{"RehearsalFailed", "HookFailed"} {
 		c := newTestCluster(withPods(newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
-			s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", reason
+			s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Blocked", reason
 		}), oldRevision)...)
 		code, text := c.run(t, "resume", "--all")
-		if code != 1 || !strings.Contains(text, "kubectl etcdroll resume etcd") || c.setsWith(t, events.AnnotationResume) != "" {
+		if code != 1 || !strings.Contains(text, "kubectl etcdroll resume etcd") || c.setsWith(t, keys.AnnotationResume) != "" {
 			t.Errorf("%s: exit code %d: %s", reason, code, text)
 		}
-		if code, text := c.run(t, "resume", "etcd"); code != 0 || c.setsWith(t, events.AnnotationResume) != "etcd" {
+		if code, text := c.run(t, "resume", "etcd"); code != 0 || c.setsWith(t, keys.AnnotationResume) != "etcd" {
 			t.Errorf("%s by name: exit code %d: %s", reason, code, text)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // placement has a letter for each node.
@@ -23,7 +23,7 @@ type placement struct {
 
 func (p placement) cluster(t *testing.T) *testCluster {
 	c := doctorCluster(func(o *installedObjects) {
-		o.set.Annotations[events.AnnotationHistory] = `[{"target":"` + oldRevision + `","quorumOn":"` + p.gatheredOn + `"}]`
+		o.set.Annotations[keys.AnnotationHistory] = `[{"target":"` + oldRevision + `","quorumOn":"` + p.gatheredOn + `"}]`
 	})
 	for i, node := range strings.Split(p.pods, "") {
 		pod := newPod(i, oldRevision, func(pod *corev1.Pod) { pod.Spec.NodeName = node })

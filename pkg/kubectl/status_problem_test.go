@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -38,7 +38,7 @@ func checkStatusCases(t *testing.T, cases map[string]statusCase) {
 		c.add(t, installationIn("db")...)
 		if test.down != nil {
 			c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
-			c.members[2] = guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}
+			c.members[2] = snapshot.Member{Problem: snapshot.Unreachable, Detail: "connection refused"}
 		}
 		if test.prepare != nil {
 			test.prepare(c)
@@ -95,7 +95,7 @@ func TestStatusNeedsNoAdoption(t *testing.T) {
 		},
 		"out of memory": {set: plain, down: outOfMemory, once: []string{"strategy OnDelete"}, never: needAdoption},
 		"out of space": {
-			set: plain, prepare: func(c *testCluster) { c.alarms = []guard.Alarm{{Kind: guard.AlarmNoSpace, Text: "NOSPACE"}} },
+			set: plain, prepare: func(c *testCluster) { c.alarms = []snapshot.Alarm{{Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}} },
 			once: []string{"#etcd-is-out-of-space"}, never: needAdoption,
 		},
 		"in a rolling update": {
@@ -107,18 +107,18 @@ func TestStatusNeedsNoAdoption(t *testing.T) {
 	})
 }
 
-func reportedAs(phase roll.Phase, reason roll.Reason, message string) func(*appsv1.StatefulSet) {
+func reportedAs(phase rollout.Phase, reason rollout.Reason, message string) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationReason] = string(phase), string(reason)
-		set.Annotations[events.AnnotationMessage] = message
+		set.Annotations[keys.AnnotationPhase], set.Annotations[keys.AnnotationReason] = string(phase), string(reason)
+		set.Annotations[keys.AnnotationMessage] = message
 	}
 }
 
 func TestStatusSaysEachThingOnce(t *testing.T) {
 	const undone = `{"kind":"currentRevision","value":"etcd-gone","times":5,"at":"2026-01-01T00:00:00Z"}`
 	const resume = "kubectl etcdroll resume etcd -n db"
-	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
-	hookFailed := reportedAs(roll.PhaseHalted, roll.ReasonHookFailed, "hooks.before has failed; to see its log, run: kubectl -n db logs job/snap")
+	paused := func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }
+	hookFailed := reportedAs(rollout.PhaseHalted, rollout.ReasonHookFailed, "hooks.before has failed; to see its log, run: kubectl -n db logs job/snap")
 	listsOldPods := func(c *testCluster) {
 		c.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
 			return true, &corev1.PodList{Items: []corev1.Pod{*newPod(0, oldRevision), *newPod(1, oldRevision), *newPod(2, oldRevision)}}, nil
@@ -128,7 +128,7 @@ func TestStatusSaysEachThingOnce(t *testing.T) {
 		"a failed hook":      {set: newStatefulSet(markHalted, hookFailed), once: []string{resume, "logs job/snap"}},
 		"a halt and a pause": {set: newStatefulSet(markHalted, paused), down: newPod(2, newRevision, imageMissing), once: []string{resume}},
 		"a pause": {
-			set:  newStatefulSet(changeTemplate, paused, reportedAs(roll.PhasePaused, roll.ReasonPaused, "paused; to continue, run: "+resume)),
+			set:  newStatefulSet(changeTemplate, paused, reportedAs(rollout.PhasePaused, rollout.ReasonPaused, "paused; to continue, run: "+resume)),
 			once: []string{resume}, never: []string{"problem"},
 		},
 		"a write that is undone": {set: newStatefulSet(rolling(`null,"repeats":[` + undone + `]`)), once: []string{"warning:"}},
@@ -157,7 +157,7 @@ func TestStatusSaysWhichTemplateADeletedPodGets(t *testing.T) {
 	}
 	promoted := func(set *appsv1.StatefulSet) { set.Status.CurrentRevision = newRevision }
 	staged := func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(2)) }
-	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "etcd did not start")
+	blocked := reportedAs(rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, "etcd did not start")
 	old, latest := []string{"deleted pod gets: the old template"}, []string{"deleted pod gets: the latest template"}
 	checkStatusCases(t, map[string]statusCase{
 		"locked":              {set: newStatefulSet(changeTemplate, blocked), once: old},
@@ -183,7 +183,7 @@ func TestStatusClaimsNoMoreThanItHasSeen(t *testing.T) {
 		noRoom := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "no room"}
 		p.Spec.NodeName, p.Status = "", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{noRoom}}
 	}
-	forming := reportedAs(roll.PhaseBlocked, roll.ReasonForming, "PodsReady: etcd-2 is not Ready")
+	forming := reportedAs(rollout.PhaseBlocked, rollout.ReasonForming, "PodsReady: etcd-2 is not Ready")
 	checkStatusCases(t, map[string]statusCase{
 		"a drain without room": {
 			set:  newStatefulSet(rolling("null"), forming, func(set *appsv1.StatefulSet) { set.Status.UpdateRevision = oldRevision }),
@@ -194,7 +194,7 @@ func TestStatusClaimsNoMoreThanItHasSeen(t *testing.T) {
 		},
 		"a read that has timed out": {
 			set: newStatefulSet(markHalted), down: newPod(2, newRevision, imageMissing),
-			prepare: func(c *testCluster) { c.members[1].Read = guard.No },
+			prepare: func(c *testCluster) { c.members[1].Read = snapshot.No },
 			once:    []string{"writes work"}, never: []string{"with 1 of 3"},
 		},
 	})
@@ -205,7 +205,7 @@ func TestStatusSaysNoActionNeededOnlyWhileAllGoesAsPlanned(t *testing.T) {
 	says, silent := func(why string) []string { return []string{calm + ": " + why} }, []string{calm}
 	evictedAt := func(at string) *appsv1.StatefulSet {
 		set := newStatefulSet(markConverged)
-		set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`,
+		set.Annotations[keys.AnnotationRollout] = strings.Replace(set.Annotations[keys.AnnotationRollout], `"done":true`,
 			`"started":"`+at+`","eviction":{"index":2,"podUID":"uid-2","allowed":"a","at":"`+at+`"}`, 1)
 		return set
 	}
@@ -213,14 +213,14 @@ func TestStatusSaysNoActionNeededOnlyWhileAllGoesAsPlanned(t *testing.T) {
 		return newPod(2, oldRevision, func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: at} })
 	}
 	windowOpens := func(at string) *appsv1.StatefulSet {
-		waits := reportedAs(roll.PhasePending, roll.ReasonWaitingForWindow, "etcd-2 is next")
+		waits := reportedAs(rollout.PhasePending, rollout.ReasonWaitingForWindow, "etcd-2 is next")
 		return newStatefulSet(rolling(`null,"waitsUntil":"`+at+`"`), waits)
 	}
-	rehearsing := newStatefulSet(rolling("null"), reportedAs(roll.PhaseRolling, roll.ReasonRehearsing, "the rehearsal runs"))
+	rehearsing := newStatefulSet(rolling("null"), reportedAs(rollout.PhaseRolling, rollout.ReasonRehearsing, "the rehearsal runs"))
 	replacing, overdue := newStatefulSet(rolling(replaceStep)), newStatefulSet(rolling(replaceStep))
-	overdue.Annotations[events.AnnotationRollout] = strings.ReplaceAll(overdue.Annotations[events.AnnotationRollout], "T11:", "T10:")
+	overdue.Annotations[keys.AnnotationRollout] = strings.ReplaceAll(overdue.Annotations[keys.AnnotationRollout], "T11:", "T10:")
 	evicting := evictedAt("2026-11-30T11:59:55Z")
-	secondIsSilent := func(c *testCluster) { c.members[1] = guard.Member{Problem: guard.Unreachable} }
+	secondIsSilent := func(c *testCluster) { c.members[1] = snapshot.Member{Problem: snapshot.Unreachable} }
 	checkStatusCases(t, map[string]statusCase{
 		"a restart":                  {set: replacing, down: stopsBy(noon), once: says("this restart is planned")},
 		"a restart that is overdue":  {set: overdue, down: stopsBy(noon.Add(-time.Hour)), never: silent},

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // statusSays ignores where the lines break.
@@ -48,7 +48,7 @@ func haltedAtFirstPod(change func(*appsv1.StatefulSet), inOld, inNew func(*corev
 	c := newTestCluster(newStatefulSet(markHalted, change), revision(oldRevision, 1), revision(newRevision, 2, change),
 		newPod(0, oldRevision, inOld), newPod(1, oldRevision, inOld), newPod(2, newRevision, inNew))
 	c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
-	c.members[2].Leader, c.members[2].Read = 0, guard.No
+	c.members[2].Leader, c.members[2].Read = 0, snapshot.No
 	return c
 }
 
@@ -80,7 +80,7 @@ func TestStatusNamesAnInjectionThatTheWorkingPodsLack(t *testing.T) {
 func TestAVolumeOnItsFormerNodeIsTheCauseUntilItIsAttached(t *testing.T) {
 	moves := func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.NodeSelector = map[string]string{"pool": "new"} }
 	c := haltedAtFirstPod(moves, func(*corev1.Pod) {}, func(p *corev1.Pod) { p.Status = corev1.PodStatus{Phase: corev1.PodPending} })
-	c.members[2] = guard.Member{Problem: guard.Unreachable}
+	c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 	c.kubeletReports(t, 5, "FailedAttachVolume", `Multi-Attach error for volume "pvc-1"`)
 	c.kubeletReports(t, 1, "FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition")
 	c.statusSays(t, "Multi-Attach", "rollout undo")
@@ -130,7 +130,7 @@ func TestStatusNamesTheAddedVoterThatCostsTheQuorum(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markConverged, single), newPod(0, oldRevision))
 	c.members = c.members[:1]
 	only := &c.members[0]
-	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
+	only.Leader, only.Read, only.Peers = 0, snapshot.No, append(peers(1), snapshot.Peer{ID: 7, URLs: peerURL(1)})
 	c.statusSays(t, "added at http://etcd-1.etcd:2380, and has never started", "lowered the replicas")
 	only.Peers[1].Name = "etcd-1"
 	c.statusSays(t, "lowered the replicas", "never started")
@@ -141,7 +141,7 @@ func TestStatusNamesAMemberThatWasAddedWithAWrongURL(t *testing.T) {
 	for _, isLearner := range []bool{false, true} {
 		inWorld(t, 3, nil, func(w *dataWorld) {
 			w.remove(1)
-			w.list = append(w.list, guard.Peer{ID: 7, URLs: "http://etcd-1:2380", Learner: isLearner})
+			w.list = append(w.list, snapshot.Peer{ID: 7, URLs: "http://etcd-1:2380", Learner: isLearner})
 			w.places[1].disk, w.crashesAt = disk{}, time.Now().Add(time.Hour)
 			w.editPod = func(i int, p *corev1.Pod) {
 				p.Spec.Containers = w.storedSet().Spec.Template.Spec.Containers
@@ -163,7 +163,7 @@ func TestStatusNamesEachOfThreeClustersAndNoCommandChoosesOne(t *testing.T) {
 	c := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
 	for i := range c.members {
 		m := &c.members[i]
-		m.Cluster, m.Leader, m.Peers = guard.ID(70+i), m.ID, m.Peers[i:i+1]
+		m.Cluster, m.Leader, m.Peers = snapshot.ID(70+i), m.ID, m.Peers[i:i+1]
 	}
 	c.members[0].First.Revision, c.members[0].Last.Revision = 1, 1
 	c.statusSays(t, "revision 90, and etcd-0 at 1; also apart from etcd-0: etcd-2", "replace-member")
@@ -180,7 +180,7 @@ func shrunkToOne(changes ...func(*appsv1.StatefulSet)) *testCluster {
 	}
 	set := newStatefulSet(append([]func(*appsv1.StatefulSet){markConverged, shrink}, changes...)...)
 	c := newTestCluster(set, newPod(0, oldRevision, mountsItsClaim))
-	c.members[0].Leader, c.members[0].Read = 0, guard.No
+	c.members[0].Leader, c.members[0].Read = 0, snapshot.No
 	return c
 }
 
@@ -236,7 +236,7 @@ func TestNoRevertLeadsToATemplateOnWhichThePodWasDown(t *testing.T) {
 	c.members[2] = givesNoAnswer
 	c.statusSays(t, "rollout undo", "Remove the cause")
 	set := c.getStatefulSet(t)
-	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+	set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(
 		`{"uid":"uid-set","seq":7,"target":%q,"base":%q,"promotion":{"from":%[2]q,"to":%[1]q,"writes":1}}`, newRevision, oldRevision)
 	c.updateStatefulSet(t, set)
 	c.statusSays(t, "Remove the cause", "rollout undo")
@@ -267,7 +267,7 @@ func TestNoRevertIsPrintedThatTheAPIServerWouldRefuse(t *testing.T) {
 
 func TestANewPodThatHasBeenReadyIsInNoPlannedRestart(t *testing.T) {
 	hasBeenReady := func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"step":`,
+		set.Annotations[keys.AnnotationRollout] = strings.Replace(set.Annotations[keys.AnnotationRollout], `"step":`,
 			`"pods":{"2":{"began":"2026-11-30T11:59:20Z","ready":"2026-11-30T11:59:40Z"}},"step":`, 1)
 	}
 	turnsUnready := func(p *corev1.Pod) {

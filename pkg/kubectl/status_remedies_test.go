@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func rolledByKubernetes(set *appsv1.StatefulSet) {
@@ -38,7 +38,7 @@ func TestStatusLeadsPastALowerPodThatHoldsTheQuorumBack(t *testing.T) {
 	withHole := func(change func(*appsv1.StatefulSet)) *testCluster {
 		c := newTestCluster(newStatefulSet(change), newPod(0, oldRevision, crashing(2, "panic: invalid database")), newPod(2, oldRevision))
 		clear(c.members[:2])
-		c.members[2].Leader, c.members[2].Read = 0, guard.No
+		c.members[2].Leader, c.members[2].Read = 0, snapshot.No
 		return c
 	}
 	withHole(markConverged).statusSays(t, "waits until etcd-0 is Ready", "cascade=orphan")
@@ -50,7 +50,7 @@ func TestStatusShowsWhatMayLieBehindAFailedProbe(t *testing.T) {
 	unready := func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }
 	c := clusterThatLogs([]string{`{"level":"warn","msg":"slow fdatasync"}`}, 1, unready)
 	c.members = newTestCluster().members
-	c.members[0].Read = guard.No
+	c.members[0].Read = snapshot.No
 	c.kubeletReports(t, 1, "Unhealthy", "Readiness probe failed: timed out")
 	c.statusSays(t, "slow fdatasync", "replace-member")
 	c.members[2].Peers = peers(4)
@@ -112,7 +112,7 @@ func TestStatusKeepsKubernetesFromRollingOutItsAdvice(t *testing.T) {
 func TestReplaceMemberSendsNoSoundMemberToAnOldSnapshot(t *testing.T) {
 	two := func(s *appsv1.StatefulSet) { *s.Spec.Replicas, s.Status.Replicas = 2, 2 }
 	c := newTestCluster(newStatefulSet(markConverged, two), newPod(0, oldRevision), newPod(1, oldRevision, crashing(1, "bad flag")))
-	c.members = make([]guard.Member, 2)
+	c.members = make([]snapshot.Member, 2)
 	if code, text := c.run(t, strings.Fields(replaceSecond)...); code != 2 || !strings.Contains(text, "Keep a member") {
 		t.Errorf("exit code %d: %s", code, text)
 	}

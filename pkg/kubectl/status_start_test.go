@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // clusterThatLogs has a fault in its first pods, whose members answer nobody. All pods have the same log.
@@ -28,7 +28,7 @@ func clusterThatLogs(log []string, down int, fault func(*corev1.Pod)) *testClust
 	}
 	c := newTestCluster(objects...)
 	for i := range down {
-		c.members[i] = guard.Member{Problem: guard.TimedOut}
+		c.members[i] = snapshot.Member{Problem: snapshot.TimedOut}
 	}
 	c.client.PrependReactor("get", "pods", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		return a.GetSubresource() == "log", &runtime.Unknown{Raw: []byte(strings.Join(log, "\n") + "\n")}, nil

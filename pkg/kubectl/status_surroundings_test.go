@@ -10,7 +10,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/selfsigned"
 )
 
@@ -39,8 +39,8 @@ func TestStatusLeadsToTheRestartThatLoadsARenewedCA(t *testing.T) {
 	c.wantInStatus(t, "status-ca-renewed", "kubectl rollout restart statefulset etcd", "delete pod")
 
 	for i := range c.members {
-		c.members[i] = guard.Member{
-			Problem: guard.CertificateRefused, Alert: "expired certificate", Detail: "refused our client certificate: expired certificate",
+		c.members[i] = snapshot.Member{
+			Problem: snapshot.CertificateRefused, Alert: "expired certificate", Detail: "refused our client certificate: expired certificate",
 		}
 	}
 	c.wantInStatus(t, "status-ca-expired", "kubectl -n db delete pod etcd-2", "tls.secretName")
@@ -61,6 +61,6 @@ func TestStatusNamesThePolicyThatCutsTheNewPodOff(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markHalted, labelled), revision(oldRevision, 1), revision(newRevision, 2, labelled),
 		pod(0, oldRevision, "v1"), pod(1, oldRevision, "v1"), pod(2, newRevision, "v2"), policy)
 	c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
-	c.members[2].Leader, c.members[2].Read = 0, guard.No
+	c.members[2].Leader, c.members[2].Read = 0, snapshot.No
 	c.wantInStatus(t, "status-policy", "cause: etcd-2 has no leader, and NetworkPolicy chart-peers", "rollout undo")
 }

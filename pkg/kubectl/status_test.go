@@ -17,10 +17,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -44,7 +44,7 @@ func TestStatusShowsTheMembers(t *testing.T) {
 
 func TestStatusSeesTheSettingsInAConfigMap(t *testing.T) {
 	set := newStatefulSet(changeTemplate)
-	set.Annotations[events.AnnotationPhase] = "Blocked"
+	set.Annotations[keys.AnnotationPhase] = "Blocked"
 	container := &set.Spec.Template.Spec.Containers[0]
 	container.Args = nil
 	container.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}}}
@@ -77,7 +77,7 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 	runWithSecretOf := func(owner string) (askedAs []etcd.Credentials, out string) {
 		set := newStatefulSet(markConverged, withConfigMap)
 		secret := &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "root", Annotations: map[string]string{events.AnnotationStatefulSet: owner}},
+			ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "root", Annotations: map[string]string{keys.AnnotationStatefulSet: owner}},
 			Data:       map[string][]byte{"username": []byte("ops"), "password": []byte("x")},
 		}
 		cluster := newTestCluster(append(withPods(set, oldRevision), configMap("auth: {secretName: root}\n"), secret)...)

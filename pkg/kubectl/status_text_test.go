@@ -12,13 +12,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -26,7 +26,7 @@ import (
 type exampleStatefulSet struct {
 	set           *appsv1.StatefulSet
 	pods          []*corev1.Pod
-	changeMembers func([]guard.Member)
+	changeMembers func([]snapshot.Member)
 	notAsked      bool // the members were not asked
 }
 
@@ -55,8 +55,8 @@ func (s exampleStatefulSet) status() report.Status {
 		if s.changeMembers != nil {
 			s.changeMembers(members)
 		}
-		observed.Probed, observed.Members, observed.Commit, observed.AlarmsRead = true, members, 100, guard.Yes
-		observed.Budget = guard.Budget{Read: guard.Yes}
+		observed.Probed, observed.Members, observed.Commit, observed.AlarmsRead = true, members, 100, snapshot.Yes
+		observed.Budget = snapshot.Budget{Read: snapshot.Yes}
 	}
 	shown := report.New("", s.set, observed)
 	cluster, _ := newTestCluster(revision(oldRevision, 1), revision(newRevision, 2, withEtcd(func(c *corev1.Container) { c.Image = "registry.example/etcd:v3.6.61" }))).cli().Connect()
@@ -68,10 +68,10 @@ func (s exampleStatefulSet) status() report.Status {
 func rolling(step string) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
-		set.Annotations[events.AnnotationReason] = "Relocked"
-		set.Annotations[events.AnnotationMessage] = "the new pod object exists; the set is locked while it starts"
-		set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:55:48Z","moves":1,"step":%s}`, newRevision, step)
+		set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseRolling)
+		set.Annotations[keys.AnnotationReason] = "Relocked"
+		set.Annotations[keys.AnnotationMessage] = "the new pod object exists; the set is locked while it starts"
+		set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:55:48Z","moves":1,"step":%s}`, newRevision, step)
 	}
 }
 
@@ -105,23 +105,23 @@ func exampleStatefulSets() map[string]exampleStatefulSet {
 	broken := append(testPods(oldRevision, oldRevision), newPod(2, newRevision, imageMissing))
 	blocked := func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
-		set.Annotations[events.AnnotationReason] = "GatesFailed"
-		set.Annotations[events.AnnotationMessage] = "CaughtUp: etcd-1 is 6231 entries behind"
-		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["CaughtUp"]}`
+		set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseBlocked)
+		set.Annotations[keys.AnnotationReason] = "GatesFailed"
+		set.Annotations[keys.AnnotationMessage] = "CaughtUp: etcd-1 is 6231 entries behind"
+		set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["CaughtUp"]}`
 	}
 	pausedSet := func(set *appsv1.StatefulSet) {
 		markConverged(set)
-		set.Annotations[events.AnnotationPaused] = "true"
+		set.Annotations[keys.AnnotationPaused] = "true"
 	}
-	lags := func(m []guard.Member) { m[1].Last.Applied, m[1].First.Applied = 38, 30 } // of 100 entries
+	lags := func(m []snapshot.Member) { m[1].Last.Applied, m[1].First.Applied = 38, 30 } // of 100 entries
 	return map[string]exampleStatefulSet{
 		"converged":   {set: newStatefulSet(markConverged), pods: testPods(oldRevision, oldRevision, oldRevision)},
 		"cooling":     {set: newStatefulSet(rolling(replaceStep)), pods: coolingDown},
-		"starting":    {set: newStatefulSet(rolling(replaceStep)), pods: broken, changeMembers: func(m []guard.Member) { m[2] = guard.Member{Detail: "Status: no connection"} }},
-		"pod-deleted": {set: newStatefulSet(rolling(replaceStep)), pods: testPods(oldRevision, oldRevision), changeMembers: func(m []guard.Member) { m[2] = guard.Member{} }},
+		"starting":    {set: newStatefulSet(rolling(replaceStep)), pods: broken, changeMembers: func(m []snapshot.Member) { m[2] = snapshot.Member{Detail: "Status: no connection"} }},
+		"pod-deleted": {set: newStatefulSet(rolling(replaceStep)), pods: testPods(oldRevision, oldRevision), changeMembers: func(m []snapshot.Member) { m[2] = snapshot.Member{} }},
 		"blocked":     {set: newStatefulSet(blocked), pods: testPods(oldRevision, oldRevision, oldRevision), changeMembers: lags},
-		"halted":      {set: newStatefulSet(markHalted), pods: broken, changeMembers: func(m []guard.Member) { m[2] = guard.Member{} }},
+		"halted":      {set: newStatefulSet(markHalted), pods: broken, changeMembers: func(m []snapshot.Member) { m[2] = snapshot.Member{} }},
 		"pending":     {set: newStatefulSet(func(s *appsv1.StatefulSet) { markConverged(s); changeTemplate(s) }), pods: testPods(oldRevision, oldRevision, oldRevision)},
 		"paused":      {set: newStatefulSet(pausedSet), pods: testPods(oldRevision, oldRevision, oldRevision)},
 		"not-asked":   {set: newStatefulSet(markConverged), pods: testPods(oldRevision, oldRevision, oldRevision), notAsked: true},
@@ -167,9 +167,9 @@ func TestOldOrMissingAnnotationsAreNotConverged(t *testing.T) {
 		"another revision":         changeTemplate,
 		"a spec not yet seen":      func(s *appsv1.StatefulSet) { s.Generation++ },
 		"no status":                func(s *appsv1.StatefulSet) { s.Status = appsv1.StatefulSetStatus{} },
-		"another release":          func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationRelease] = "v2" },
+		"another release":          func(s *appsv1.StatefulSet) { s.Annotations[keys.AnnotationRelease] = "v2" },
 		"no annotations":           func(s *appsv1.StatefulSet) { s.Annotations = nil },
-		"the phase Halted":         func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationPhase] = string(roll.PhaseHalted) },
+		"the phase Halted":         func(s *appsv1.StatefulSet) { s.Annotations[keys.AnnotationPhase] = string(rollout.PhaseHalted) },
 		"the set is being deleted": func(s *appsv1.StatefulSet) { now := metav1.Now(); s.DeletionTimestamp = &now },
 	} {
 		set := newStatefulSet(markConverged)
@@ -187,7 +187,7 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 	set := newStatefulSet(markConverged)
 	authenticated := exampleStatefulSet{set: set}.status()
 	set = set.DeepCopy()
-	set.Annotations[events.AnnotationAuthentication] = events.AuthenticationNone
+	set.Annotations[keys.AnnotationAuthentication] = keys.AuthenticationNone
 	unauthenticated := exampleStatefulSet{set: set}.status()
 	for name, lines := range map[string][]string{
 		"one set with authentication": authenticated.Lines(terminal.Style{}, notWide),
@@ -205,14 +205,14 @@ func TestTheCommandOfABlockedRolloutCanBePasted(t *testing.T) {
 	const command = `kubectl -n db patch statefulset etcd --subresource=status --type=merge ` +
 		`-p '{"status":{"currentRevision":"` + newRevision + `"}}' && kubectl -n db delete pod etcd-0`
 	set := newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
-		s.Annotations[events.AnnotationReason] = string(roll.ReasonOtherPodBroken)
-		s.Annotations[events.AnnotationMessage] = "etcd-0 is broken, and needs the new template; run: " + command
+		s.Annotations[keys.AnnotationPhase] = string(rollout.PhaseBlocked)
+		s.Annotations[keys.AnnotationReason] = string(rollout.ReasonOtherPodBroken)
+		s.Annotations[keys.AnnotationMessage] = "etcd-0 is broken, and needs the new template; run: " + command
 	})
 	flags := plugin.ClusterFlags(" --context='prod'")
 	narrow := terminal.Style{Width: 60, Height: 40}
 	c := newTestCluster(set, newPod(0, oldRevision, crashing(1, "panic: odd")), newPod(1, oldRevision), newPod(2, oldRevision))
-	c.members[0] = guard.Member{Problem: guard.Unreachable}
+	c.members[0] = snapshot.Member{Problem: snapshot.Unreachable}
 	cluster, _ := c.cli().Connect()
 	cluster.Flags = flags
 	lines := narrow.Screen(report.WithPods(t.Context(), cluster, set, &report.Comparison{}).Lines(narrow, notWide))

@@ -8,12 +8,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // poolIsGone has etcd-1 without a node, and a new template for another pool. The rollout waits for its window.
@@ -30,7 +30,7 @@ func poolIsGone(t *testing.T, changes ...func(*appsv1.StatefulSet)) *testCluster
 	}
 	c := newTestCluster(set, configMap(`windows: [{days: [Sat], from: "01:00", to: "04:00"}]`),
 		newPod(0, oldRevision), newPod(1, oldRevision, noNode), newPod(2, oldRevision))
-	c.members[1] = guard.Member{Problem: guard.Unreachable}
+	c.members[1] = snapshot.Member{Problem: snapshot.Unreachable}
 	functionChecks(t, c, 1)
 	return c
 }
@@ -44,10 +44,10 @@ func TestAPodWithoutANodeGetsTheCommandAndItsRiskAtOnce(t *testing.T) {
 }
 
 func TestAPodWithoutANodeHidesNothingThatKeepsTheNewTemplateFromIt(t *testing.T) {
-	functionHasWritten := func(change func(*roll.Write)) *testCluster {
+	functionHasWritten := func(change func(*rollout.Write)) *testCluster {
 		c := poolIsGone(t)
 		set := c.getStatefulSet(t)
-		write := &roll.Write{Status: stored.Status(set.Annotations), Record: observe.Read(set, nil, noon).Record}
+		write := &rollout.Write{Status: stored.Status(set.Annotations), Record: observe.Read(set, nil, noon).Record}
 		change(write)
 		all, _ := patch.AnnotationsFor(write)
 		for key, value := range all {
@@ -64,10 +64,10 @@ func TestAPodWithoutANodeHidesNothingThatKeepsTheNewTemplateFromIt(t *testing.T)
 		words   string
 	}{
 		{poolIsGone(t, withEtcd(func(c *corev1.Container) { c.Args = append(c.Args, "--snapshot-cuont=5") })), "snapshot-cuont"},
-		{poolIsGone(t, func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }), "etcdroll resume"},
-		{functionHasWritten(func(w *roll.Write) { w.Record.RehearsalSays = "etcd does not start: malformed GOMEMLIMIT" }), "GOMEMLIMIT"},
-		{functionHasWritten(func(w *roll.Write) {
-			w.Status.Phase, w.Status.Reason, w.Status.HaltID, w.Record.Command = roll.PhaseHalted, roll.ReasonHookFailed, "halt-1", ""
+		{poolIsGone(t, func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }), "etcdroll resume"},
+		{functionHasWritten(func(w *rollout.Write) { w.Record.RehearsalSays = "etcd does not start: malformed GOMEMLIMIT" }), "GOMEMLIMIT"},
+		{functionHasWritten(func(w *rollout.Write) {
+			w.Status.Phase, w.Status.Reason, w.Status.HaltID, w.Record.Command = rollout.PhaseHalted, rollout.ReasonHookFailed, "halt-1", ""
 			w.Status.HaltedRevision = newRevision
 			w.Status.Message = "hooks.before (CronJob snap) has failed: exit code 2; to see its log, run: kubectl -n db logs job/etcd-before-1"
 		}), "logs job/etcd-before-1"},
@@ -85,9 +85,9 @@ func TestAPodWithoutANodeHidesNothingThatKeepsTheNewTemplateFromIt(t *testing.T)
 func TestAHookThatFailsAgainBesideAPodWithoutANodeShowsBothWaysOut(t *testing.T) {
 	c := poolIsGone(t)
 	set := c.getStatefulSet(t)
-	_, offer, _ := strings.Cut(set.Annotations[events.AnnotationMessage], "; etcd-1 finds no node")
-	set.Annotations[events.AnnotationReason] = "HookFailed"
-	set.Annotations[events.AnnotationMessage] = "hooks.before (CronJob snap) has failed: exit code 2; it cannot use etcd-1, which has no node; " +
+	_, offer, _ := strings.Cut(set.Annotations[keys.AnnotationMessage], "; etcd-1 finds no node")
+	set.Annotations[keys.AnnotationReason] = "HookFailed"
+	set.Annotations[keys.AnnotationMessage] = "hooks.before (CronJob snap) has failed: exit code 2; it cannot use etcd-1, which has no node; " +
 		"to see its log, run: kubectl -n db logs job/etcd-before-1; etcd-1 finds no node" + offer
 	c.updateStatefulSet(t, set)
 	out := outputOf(t, c, "status", "etcd")
@@ -96,7 +96,7 @@ func TestAHookThatFailsAgainBesideAPodWithoutANodeShowsBothWaysOut(t *testing.T)
 			t.Errorf("%q is missing:\n%s", want, out)
 		}
 	}
-	if code, why := c.run(t, "resume", "etcd"); code != 0 || c.getStatefulSet(t).Annotations[events.AnnotationResume] == "" {
+	if code, why := c.run(t, "resume", "etcd"); code != 0 || c.getStatefulSet(t).Annotations[keys.AnnotationResume] == "" {
 		t.Errorf("resume: exit code %d: %s", code, why)
 	}
 }

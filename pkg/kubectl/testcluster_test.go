@@ -26,10 +26,10 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -43,8 +43,8 @@ type testCluster struct {
 	client  *fake.Clientset
 	knative *dynamicfake.FakeDynamicClient
 	evict   func(context.Context, *corev1.Pod, bool) ([]string, error)
-	members []guard.Member // by index
-	alarms  []guard.Alarm
+	members []snapshot.Member // by index
+	alarms  []snapshot.Alarm
 	askedAs []etcd.Credentials
 	in      bytes.Buffer
 	out     bytes.Buffer
@@ -59,23 +59,23 @@ func newTestCluster(objects ...runtime.Object) *testCluster {
 		if !dryRun {
 			panic("a command has evicted " + pod.Name)
 		}
-		return []string{events.EvictionNotGuarded}, nil
+		return []string{keys.EvictionNotGuarded}, nil
 	}
 	for i := range 3 {
-		c.members = append(c.members, guard.Member{
-			Reached: true, ID: memberID(i), Cluster: 77, Leader: memberID(2), Term: 5, Version: "3.6.16", Read: guard.Yes, Peers: peers(3),
-			First: guard.Sample{Applied: 100, Revision: 90}, Last: guard.Sample{Applied: 100, Revision: 90}, DBSize: 1 << 20, Quota: 2 << 30,
+		c.members = append(c.members, snapshot.Member{
+			Reached: true, ID: memberID(i), Cluster: 77, Leader: memberID(2), Term: 5, Version: "3.6.16", Read: snapshot.Yes, Peers: peers(3),
+			First: snapshot.Sample{Applied: 100, Revision: 90}, Last: snapshot.Sample{Applied: 100, Revision: 90}, DBSize: 1 << 20, Quota: 2 << 30,
 		})
 	}
 	return c
 }
 
-func memberID(i int) guard.ID { return guard.ID(0xa0 + i) }
+func memberID(i int) snapshot.ID { return snapshot.ID(0xa0 + i) }
 
-func peers(n int) []guard.Peer {
-	var list []guard.Peer
+func peers(n int) []snapshot.Peer {
+	var list []snapshot.Peer
 	for i := range n {
-		list = append(list, guard.Peer{ID: memberID(i), Name: fmt.Sprintf("etcd-%d", i)})
+		list = append(list, snapshot.Peer{ID: memberID(i), Name: fmt.Sprintf("etcd-%d", i)})
 	}
 	return list
 }
@@ -87,7 +87,7 @@ func (c *testCluster) cli() *plugin.CLI {
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
 			Namespace: "db", Flags: cli.ClusterFlags(), Client: c.client, Dynamic: c.knative, Evict: c.evict, API: testAPI{testCluster: c}, Clock: func() time.Time { return noon },
-			Members: func(guard.Limits) members.API { return testMembers{c} },
+			Members: func(snapshot.Limits) members.API { return testMembers{c} },
 		}, nil
 	}
 	return cli
@@ -142,19 +142,19 @@ type testMembers struct{ *testCluster }
 // Probe returns the state of the members, and records with which user they were asked.
 func (m testMembers) Probe(_ context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
 	m.askedAs = append(m.askedAs, who)
-	r := etcd.Reading{Members: m.members[:min(len(endpoints), len(m.members))], Commit: 100, Auth: guard.No}
-	if slices.ContainsFunc(r.Members, func(m guard.Member) bool { return m.Reached }) {
-		r.AlarmsRead, r.Alarms = guard.Yes, slices.Clone(m.alarms)
+	r := etcd.Reading{Members: m.members[:min(len(endpoints), len(m.members))], Commit: 100, Auth: snapshot.No}
+	if slices.ContainsFunc(r.Members, func(m snapshot.Member) bool { return m.Reached }) {
+		r.AlarmsRead, r.Alarms = snapshot.Yes, slices.Clone(m.alarms)
 	}
 	return r
 }
 
-func (testMembers) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {
+func (testMembers) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, snapshot.ID) error {
 	panic("a command moved the leader")
 }
 
-func (testMembers) Leads(context.Context, etcd.Endpoint, etcd.Credentials) guard.Answer {
-	return guard.Unknown
+func (testMembers) Leads(context.Context, etcd.Endpoint, etcd.Credentials) snapshot.Answer {
+	return snapshot.Unknown
 }
 
 // testAPI reads from the test cluster as roll-fn does.

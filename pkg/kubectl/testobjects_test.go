@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Revisions of the StatefulSet.
@@ -30,7 +30,7 @@ func newStatefulSet(changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "db", Name: "etcd", UID: uid, ResourceVersion: "10", Generation: 3,
 			CreationTimestamp: metav1.NewTime(noon.Add(-48 * time.Hour)),
-			Labels:            map[string]string{events.LabelManaged: "true"}, Annotations: map[string]string{},
+			Labels:            map[string]string{keys.LabelManaged: "true"}, Annotations: map[string]string{},
 		},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: new(int32(replicas)), ServiceName: "etcd", PodManagementPolicy: appsv1.OrderedReadyPodManagement,
@@ -67,7 +67,7 @@ func newPod(i int, revision string, changes ...func(*corev1.Pod)) *corev1.Pod {
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: fmt.Sprintf("etcd-%d", i), Namespace: "db", UID: types.UID(fmt.Sprintf("uid-%d", i)), CreationTimestamp: up,
-			Labels:          map[string]string{"app": "etcd", events.PodRevisionLabel: revision},
+			Labels:          map[string]string{"app": "etcd", keys.PodRevisionLabel: revision},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "etcd", UID: uid, Controller: new(true)}},
 		},
 		Spec: podSpec(),
@@ -91,12 +91,12 @@ func withPods(set *appsv1.StatefulSet, revision string) []runtime.Object {
 // markConverged marks the StatefulSet as converged at its update revision.
 func markConverged(set *appsv1.StatefulSet) {
 	set.Status.CurrentRevision = set.Status.UpdateRevision
-	set.Annotations[events.AnnotationPhase] = string(roll.PhaseConverged)
-	set.Annotations[events.AnnotationConvergedRevision] = set.Status.UpdateRevision
-	set.Annotations[events.AnnotationReason] = ""
-	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":9,"target":%q,"done":true,"moves":2,"members":{"0":%q,"1":%q,"2":%q}}`,
+	set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseConverged)
+	set.Annotations[keys.AnnotationConvergedRevision] = set.Status.UpdateRevision
+	set.Annotations[keys.AnnotationReason] = ""
+	set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":9,"target":%q,"done":true,"moves":2,"members":{"0":%q,"1":%q,"2":%q}}`,
 		set.Status.UpdateRevision, memberID(0), memberID(1), memberID(2))
-	set.Annotations[events.AnnotationHistory] = "[]"
+	set.Annotations[keys.AnnotationHistory] = "[]"
 }
 
 // changeTemplate gives the StatefulSet a template that no pod runs yet.
@@ -105,7 +105,7 @@ func changeTemplate(set *appsv1.StatefulSet) {
 }
 
 // withConfigMap lets the StatefulSet use the settings in configMap.
-func withConfigMap(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationConfig] = "roll" }
+func withConfigMap(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationConfig] = "roll" }
 
 // configMap has the settings of etcdroll for one StatefulSet.
 func configMap(settings string) *corev1.ConfigMap {
@@ -115,10 +115,10 @@ func configMap(settings string) *corev1.ConfigMap {
 // markHalted marks the rollout as halted, because the first new pod does not start.
 func markHalted(set *appsv1.StatefulSet) {
 	changeTemplate(set)
-	set.Annotations[events.AnnotationPhase] = string(roll.PhaseHalted)
-	set.Annotations[events.AnnotationHaltedRevision] = set.Status.UpdateRevision
-	set.Annotations[events.AnnotationHaltID] = set.Status.UpdateRevision + "-7"
-	set.Annotations[events.AnnotationReason] = "PodBroken"
-	set.Annotations[events.AnnotationMessage] = "etcd-2 is not Ready 5m0s after its replacement began: container etcd waits: ErrImagePull"
-	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:54:00Z"}`, set.Status.UpdateRevision)
+	set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseHalted)
+	set.Annotations[keys.AnnotationHaltedRevision] = set.Status.UpdateRevision
+	set.Annotations[keys.AnnotationHaltID] = set.Status.UpdateRevision + "-7"
+	set.Annotations[keys.AnnotationReason] = "PodBroken"
+	set.Annotations[keys.AnnotationMessage] = "etcd-2 is not Ready 5m0s after its replacement began: container etcd waits: ErrImagePull"
+	set.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:54:00Z"}`, set.Status.UpdateRevision)
 }

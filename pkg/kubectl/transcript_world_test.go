@@ -18,11 +18,12 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -53,7 +54,7 @@ type withSettings struct {
 }
 
 func (a withSettings) ConfigMap(_ context.Context, _, name string) (*corev1.ConfigMap, error) {
-	if name != a.w.annotations[events.AnnotationConfig] {
+	if name != a.w.annotations[keys.AnnotationConfig] {
 		return nil, noSuch("configmaps", name)
 	}
 	return configMap(a.text), nil
@@ -86,7 +87,7 @@ func (s *shell) show() {
 func (s *shell) act() {
 	api := withSettings{pasteAPI{s.pasteWorld, true}, s.settings}
 	observer := observe.Observer{
-		API: api, NewEtcdAPI: func(guard.Limits) members.API { return api },
+		API: api, NewEtcdAPI: func(snapshot.Limits) members.API { return api },
 		Clock: func() time.Time { return s.now }, Log: slog.New(slog.DiscardHandler),
 	}
 	for range 10 {
@@ -120,7 +121,7 @@ func (s *shell) cli() *plugin.CLI {
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
 			Namespace: "db", Client: client, API: api, Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()),
-			Members: func(guard.Limits) members.API { return shownMembers{api, &s.clock} },
+			Members: func(snapshot.Limits) members.API { return shownMembers{api, &s.clock} },
 			Clock:   func() time.Time { return *s.clock.Load() },
 		}, nil
 	}

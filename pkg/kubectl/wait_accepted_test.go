@@ -7,9 +7,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -21,16 +21,16 @@ const (
 )
 
 // judged waits for this reason, and has these fields in its record.
-func judged(phase roll.Phase, reason roll.Reason, fields string, changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
+func judged(phase rollout.Phase, reason rollout.Reason, fields string, changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
 	record := func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,%s}`, newRevision, fields)
-		s.Annotations[events.AnnotationMessage] = "etcd-2 is next"
+		s.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,%s}`, newRevision, fields)
+		s.Annotations[keys.AnnotationMessage] = "etcd-2 is next"
 	}
 	return waitingFor(phase, reason, append([]func(*appsv1.StatefulSet){record}, changes...)...)
 }
 
 func beforeWindow(fields string, changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
-	return judged(roll.PhasePending, roll.ReasonWaitingForWindow, fields, changes...)
+	return judged(rollout.PhasePending, rollout.ReasonWaitingForWindow, fields, changes...)
 }
 
 func TestWaitForAcceptedSucceedsOnlyOnAPresentVerdict(t *testing.T) {
@@ -44,9 +44,9 @@ func TestWaitForAcceptedSucceedsOnlyOnAPresentVerdict(t *testing.T) {
 		code int
 	}{
 		"a window":        {beforeWindow(passed), 0},
-		"an approval":     {judged(roll.PhasePaused, roll.ReasonNotApproved, untried), 0},
-		"the last member": {judged(roll.PhasePending, roll.ReasonLastMemberHeld, trialPassed), 0},
-		"a wave":          {judged(roll.PhasePending, roll.ReasonWaitingForWave, untried+`,"hold":{"waitsFor":"db/first"}`), 0},
+		"an approval":     {judged(rollout.PhasePaused, rollout.ReasonNotApproved, untried), 0},
+		"the last member": {judged(rollout.PhasePending, rollout.ReasonLastMemberHeld, trialPassed), 0},
+		"a wave":          {judged(rollout.PhasePending, rollout.ReasonWaitingForWave, untried+`,"hold":{"waitsFor":"db/first"}`), 0},
 		"converged":       {newStatefulSet(markConverged), 0},
 
 		"an older function":     {beforeWindow(untilSaturday[1:]), 1},
@@ -55,13 +55,13 @@ func TestWaitForAcceptedSucceedsOnlyOnAPresentVerdict(t *testing.T) {
 		"another template":      {beforeWindow(passed, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = "etcd-c" }), 1},
 		"a copied record":       {beforeWindow(passed, func(s *appsv1.StatefulSet) { s.UID = "another" }), 1},
 		"the window has opened": {beforeWindow(trialPassed + `,"waitsUntil":"2026-11-30T11:00:00Z"`), 1},
-		"the window is waived":  {beforeWindow(passed, annotated(events.AnnotationWindowWaived, newRevision)), 1},
-		"just approved":         {judged(roll.PhasePaused, roll.ReasonNotApproved, untried, annotated(events.AnnotationApproved, newRevision)), 1},
-		"a pause":               {beforeWindow(passed, annotated(events.AnnotationPaused, "true")), 1},
+		"the window is waived":  {beforeWindow(passed, annotated(keys.AnnotationWindowWaived, newRevision)), 1},
+		"just approved":         {judged(rollout.PhasePaused, rollout.ReasonNotApproved, untried, annotated(keys.AnnotationApproved, newRevision)), 1},
+		"a pause":               {beforeWindow(passed, annotated(keys.AnnotationPaused, "true")), 1},
 		"a pod is down":         {beforeWindow(passed, func(s *appsv1.StatefulSet) { s.Status.ReadyReplicas = 2 }), 1},
-		"members restart":       {judged(roll.PhaseRolling, roll.ReasonCoolingDown, trialPassed), 1},
+		"members restart":       {judged(rollout.PhaseRolling, rollout.ReasonCoolingDown, trialPassed), 1},
 
-		"refused": {judged(roll.PhaseBlocked, roll.ReasonGatesFailed, `"refused":"00000000"`), 2},
+		"refused": {judged(rollout.PhaseBlocked, rollout.ReasonGatesFailed, `"refused":"00000000"`), 2},
 		"halted":  {newStatefulSet(markHalted), 2},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -26,23 +26,23 @@ func runWait(t *testing.T, c *testCluster, args ...string) (int, string) {
 }
 
 func TestTheExitCodeOfWait(t *testing.T) {
-	unmanaged := func(s *appsv1.StatefulSet) { delete(s.Labels, events.LabelManaged) }
+	unmanaged := func(s *appsv1.StatefulSet) { delete(s.Labels, keys.LabelManaged) }
 	resumed := func(s *appsv1.StatefulSet) {
 		markHalted(s)
-		s.Annotations[events.AnnotationResume] = s.Annotations[events.AnnotationHaltID]
+		s.Annotations[keys.AnnotationResume] = s.Annotations[keys.AnnotationHaltID]
 	}
 	outdatedHalt := func(s *appsv1.StatefulSet) { markHalted(s); s.Status.UpdateRevision = "etcd-c" }
 	refused := func(s *appsv1.StatefulSet) {
 		changeTemplate(s)
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", "GatesFailed"
-		s.Annotations[events.AnnotationMessage] = "ChangeSafe: the data directory of etcd-2 would move"
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Blocked", "GatesFailed"
+		s.Annotations[keys.AnnotationMessage] = "ChangeSafe: the data directory of etcd-2 would move"
+		s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
 	}
 	paused := func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationPaused] = "true"
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Paused", "Paused"
+		s.Annotations[keys.AnnotationPaused] = "true"
+		s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Paused", "Paused"
 	}
-	overridden := func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationOverride] = "[]" }
+	overridden := func(s *appsv1.StatefulSet) { s.Annotations[keys.AnnotationOverride] = "[]" }
 	newSpec := func(s *appsv1.StatefulSet) { markConverged(s); s.Generation++ }
 	for name, c := range map[string]struct {
 		set  *appsv1.StatefulSet
@@ -145,7 +145,7 @@ func TestWaitSucceedsWithAWarningBesideAFault(t *testing.T) {
 		return newTestCluster(append(withPods(newStatefulSet(markConverged, withConfigMap), oldRevision), objects...)...)
 	}
 	full := with(configMap(""))
-	full.alarms = []guard.Alarm{noSpace(memberID(0))}
+	full.alarms = []snapshot.Alarm{noSpace(memberID(0))}
 	for word, c := range map[string]*testCluster{
 		"NOSPACE":         full,
 		"Service clients": with(configMap(""), clientService(t, "tier: store", "port: 2379")),

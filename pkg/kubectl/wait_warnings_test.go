@@ -8,9 +8,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // waitThrough lets the StatefulSet take these states, one every ten seconds, and returns the exit code and the warnings.
@@ -34,7 +34,7 @@ func waitThrough(t *testing.T, first *appsv1.StatefulSet, later ...*appsv1.State
 // recording adds fields to the record of a rollout.
 func recording(fields string) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationRollout] = strings.TrimSuffix(set.Annotations[events.AnnotationRollout], "}") + "," + fields + "}"
+		set.Annotations[keys.AnnotationRollout] = strings.TrimSuffix(set.Annotations[keys.AnnotationRollout], "}") + "," + fields + "}"
 	}
 }
 
@@ -43,7 +43,7 @@ func TestWaitSaysOnceThatARehearsalWasSkipped(t *testing.T) {
 		return newStatefulSet(rolling("null"), recording(`"jobs":{"skipped":"`+why+`"}`))
 	}
 	finished := newStatefulSet(changeTemplate, markConverged, func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationHistory] = `[{"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z",` +
+		set.Annotations[keys.AnnotationHistory] = `[{"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z",` +
 			`"finished":"2026-11-30T11:59:00Z","jobs":{"skipped":"require-probes denies pod c"}}]`
 	})
 	for name, states := range map[string][]*appsv1.StatefulSet{
@@ -82,10 +82,10 @@ func TestWaitPrintsAWarningOnceAlthoughItsAgeGrows(t *testing.T) {
 }
 
 func TestAHookThatBlocksEndsTheWaitUnlessAPersonHasAnswered(t *testing.T) {
-	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonHookFailed, "hooks.before has failed; it cannot use etcd-1, which has no node")
+	blocked := reportedAs(rollout.PhaseBlocked, rollout.ReasonHookFailed, "hooks.before has failed; it cannot use etcd-1, which has no node")
 	const job = `"jobs":{"current":{"kind":"before","name":"etcd-before-1","target":"` + newRevision + `","index":-1,"failure":"exit code 2"`
 	failed, ended := recording(job+`}}`), recording(job+`,"over":true}}`)
-	resumed := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationResume] = "hook-1" }
+	resumed := func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationResume] = "hook-1" }
 	another := func(set *appsv1.StatefulSet) { set.Status.UpdateRevision = "etcd-c" }
 	for name, test := range map[string]struct {
 		set  *appsv1.StatefulSet

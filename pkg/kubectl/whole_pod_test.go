@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file has the advice that must see each claim of a pod, and the revision that the pod will get.
@@ -42,7 +42,7 @@ func withSixDeletedClaims(policyOfWAL corev1.PersistentVolumeReclaimPolicy) *tes
 	}
 	c := newTestCluster(objects...)
 	for i := range c.members {
-		c.members[i] = guard.Member{Problem: guard.Unreachable}
+		c.members[i] = snapshot.Member{Problem: snapshot.Unreachable}
 	}
 	return c
 }
@@ -63,7 +63,7 @@ func TestNoOutputOffersToStopAllMembers(t *testing.T) {
 	const stopAll = "kubectl -n db scale statefulset etcd --replicas=0 && kubectl -n db scale statefulset etcd --replicas=3"
 	set := newStatefulSet(markConverged, changeTemplate, withConfigMap, func(set *appsv1.StatefulSet) {
 		set.Spec.PersistentVolumeClaimRetentionPolicy = &appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{WhenScaled: "Delete"}
-		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":9,"target":"` + oldRevision + `","done":true,"asleep":true}`
+		set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":9,"target":"` + oldRevision + `","done":true,"asleep":true}`
 	})
 	c := newTestCluster(append(withPods(set, oldRevision), configMap(`windows: [{days: [Sat], from: "01:00", to: "02:00"}]`))...)
 	functionChecks(t, c, 3)
@@ -71,7 +71,7 @@ func TestNoOutputOffersToStopAllMembers(t *testing.T) {
 		t.Errorf("the function stores: %s", message)
 	}
 	set = c.getStatefulSet(t)
-	set.Annotations[events.AnnotationMessage] += "; to stop all members, and start them with the new template, run: " + stopAll
+	set.Annotations[keys.AnnotationMessage] += "; to stop all members, and start them with the new template, run: " + stopAll
 	c.updateStatefulSet(t, set)
 	for _, args := range [][]string{{"status", "etcd"}, {"status", "etcd", "-o", "json"}, {"plan", "etcd"}} {
 		if out := outputOf(t, c, args...); strings.Contains(out, "--replicas=0") {
@@ -88,14 +88,14 @@ func TestARecordedCommandShowsOnlyWhileTheMembersCallForIt(t *testing.T) {
 	} {
 		inWorld(t, 3, nil, func(w *dataWorld) {
 			w.hasTwoTemplates(asItIs, wantsNode("node-2"))
-			w.editRecord(func(r *roll.Record) {
+			w.editRecord(func(r *rollout.Record) {
 				r.Done, r.Target, r.Cluster, r.Command, r.Purpose = false, newRevision, 77, command, purpose
-				r.Members = map[int]guard.ID{0: memberID(0), 1: memberID(1), 2: memberID(2)}
+				r.Members = map[int]snapshot.ID{0: memberID(0), 1: memberID(1), 2: memberID(2)}
 			})
 			w.edit(func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
-				set.Annotations[events.AnnotationReason] = string(roll.ReasonGatesFailed)
-				set.Annotations[events.AnnotationMessage] = "the members differ; " + purpose + ": " + command
+				set.Annotations[keys.AnnotationPhase] = string(rollout.PhaseBlocked)
+				set.Annotations[keys.AnnotationReason] = string(rollout.ReasonGatesFailed)
+				set.Annotations[keys.AnnotationMessage] = "the members differ; " + purpose + ": " + command
 			})
 			if _, text := w.types("status etcd -o json"); strings.Contains(text, purpose) {
 				w.t.Errorf("with the recorded members:\n%s", text)

@@ -6,9 +6,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -20,7 +20,7 @@ func onSaturdays(set *appsv1.StatefulSet) *testCluster {
 
 func TestResumeNowWaivesTheWindowOnlyForARevisionThatIsRolledOut(t *testing.T) {
 	waiting := func(changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
-		return waitingFor(roll.PhasePending, roll.ReasonWaitingForWindow, changes...)
+		return waitingFor(rollout.PhasePending, rollout.ReasonWaitingForWindow, changes...)
 	}
 	for name, test := range map[string]struct {
 		set  *appsv1.StatefulSet
@@ -35,7 +35,7 @@ func TestResumeNowWaivesTheWindowOnlyForARevisionThatIsRolledOut(t *testing.T) {
 			cluster := onSaturdays(test.set)
 			code, text := cluster.run(t, "resume", "etcd", "--now")
 			got := cluster.getStatefulSet(t).Annotations
-			if got[events.AnnotationWindowWaived] != test.want || events.IsPaused(got) || (code == plugin.ExitDone) != (test.want != "") {
+			if got[keys.AnnotationWindowWaived] != test.want || keys.IsPaused(got) || (code == plugin.ExitDone) != (test.want != "") {
 				t.Errorf("exit code %d, annotations %v", code, got)
 			}
 			if !golden.Matches(t, "", text+cluster.out.String()) {
@@ -46,16 +46,16 @@ func TestResumeNowWaivesTheWindowOnlyForARevisionThatIsRolledOut(t *testing.T) {
 }
 
 func TestAPlainResumeWaivesNoWindow(t *testing.T) {
-	cluster := onSaturdays(waitingFor(roll.PhasePending, roll.ReasonWaitingForWindow))
+	cluster := onSaturdays(waitingFor(rollout.PhasePending, rollout.ReasonWaitingForWindow))
 	code, text := cluster.run(t, "resume", "etcd")
-	if code != plugin.ExitDone || cluster.getStatefulSet(t).Annotations[events.AnnotationWindowWaived] != "" || !strings.Contains(cluster.out.String(), "--now") {
+	if code != plugin.ExitDone || cluster.getStatefulSet(t).Annotations[keys.AnnotationWindowWaived] != "" || !strings.Contains(cluster.out.String(), "--now") {
 		t.Errorf("exit code %d: %s%s", code, text, cluster.out.String())
 	}
 }
 
 func TestAPrintedOverrideOutlastsTheNextWindow(t *testing.T) {
 	for _, command := range []string{"status", "plan"} {
-		cluster := onSaturdays(waitingFor(roll.PhaseBlocked, roll.ReasonGatesFailed, withArguments("--unsafe-no-fsync")))
+		cluster := onSaturdays(waitingFor(rollout.PhaseBlocked, rollout.ReasonGatesFailed, withArguments("--unsafe-no-fsync")))
 		if cluster.run(t, command, "etcd", "-o", "wide"); !strings.Contains(cluster.out.String(), "until=2026-12-05T05:00:00Z") {
 			t.Errorf("%s shows:\n%s", command, cluster.out.String())
 		}

@@ -9,7 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func runsUnready(p *corev1.Pod) {
@@ -87,7 +87,7 @@ func TestAHaltAtANewPodBlamesNothingWithoutEvidence(t *testing.T) {
 		},
 	} {
 		c := haltedAtFirstPod(test.change, func(*corev1.Pod) {}, crashing(1, test.log))
-		c.members[2] = guard.Member{Problem: guard.Unreachable}
+		c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 		c.statusSays(t, test.quote, "replace-member")
 		var shown struct {
 			Faults []struct{ Cause, Command string }
@@ -134,7 +134,7 @@ func TestAChangedVolumeIsBlamedOnlyIfAnEventNamesIt(t *testing.T) {
 	}
 	for message, isBlamed := range map[string]bool{`SetUp failed for volume "tmp"`: true, "failed to assign an IP address": false} {
 		c := haltedAtFirstPod(addsVolume, func(*corev1.Pod) {}, func(p *corev1.Pod) { p.Status = corev1.PodStatus{Phase: corev1.PodPending} })
-		c.members[2] = guard.Member{Problem: guard.Unreachable}
+		c.members[2] = snapshot.Member{Problem: snapshot.Unreachable}
 		c.kubeletReports(t, 1, "Failed", message)
 		if out := outputOf(t, c, "status", "etcd", "-o", "json"); strings.Contains(out, "TemplateFails") != isBlamed {
 			t.Errorf("%s:\n%s", message, out)
@@ -147,7 +147,7 @@ func TestNoChangeOfAnUnlockedTemplateRestartsTheLastMemberThatRuns(t *testing.T)
 		crashing(137, "")(p)
 		p.Status.ContainerStatuses[0].LastTerminationState.Terminated.Reason = "OOMKilled"
 	})
-	c.members[2].Leader, c.members[2].Read = 0, guard.No
+	c.members[2].Leader, c.members[2].Read = 0, snapshot.No
 	c.updateStatefulSet(t, newStatefulSet(rolledByKubernetes))
 	c.statusSays(t, "First set the update strategy OnDelete", "delete pod")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 )
 
 // A TLS alert has two or three words, and does not say which certificate of the chain it is about. This file repeats the
@@ -36,10 +37,10 @@ func whyRefused(alert string, c credentials.Credentials, cas []*x509.Certificate
 	const useAnother = "set tls.secretName to the Secret with a certificate that etcd accepts from clients"
 	trusted := c.TLS.RootCAs
 	if len(cas) > 0 {
-		trusted = credentials.PoolOf(cas)
+		trusted = certificates.PoolOf(cas)
 	}
-	err := credentials.VerifyClient(c.TLS.Certificates[0], trusted, now)
-	isNewer := !credentials.IssuedSince(cas, started, now).IsZero()
+	err := certificates.VerifyClient(c.TLS.Certificates[0], trusted, now)
+	isNewer := !certificates.IssuedSince(cas, started, now).IsZero()
 	switch {
 	case err == nil && (alert == alertExpired || isNewer):
 		return "the certificate and its CA are valid, but etcd loads its CA only at its start, so the member must restart", true
@@ -48,7 +49,7 @@ func whyRefused(alert string, c credentials.Credentials, cas []*x509.Certificate
 	case err == nil:
 		return "the cause is not known, because its --trusted-ca-file accepts that certificate: " +
 			`look for "rejected connection" in its log`, false
-	case credentials.IsOutOfDate(err):
+	case certificates.IsOutOfDate(err):
 		return safetext.Verification(err, now) + ": renew it (" + runbook.Address + "etcd-has-an-outdated-ca)", false
 	}
 	return "with its --trusted-ca-file: " + safetext.Verification(err, now) + "; " + useAnother, false

@@ -19,20 +19,20 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // budget reads the PodDisruptionBudgets of the pods. It is no error if etcdroll has no right to list them.
-func (o *Observer) budget(ctx context.Context, s *Observation) (guard.Budget, error) {
+func (o *Observer) budget(ctx context.Context, s *Observation) (snapshot.Budget, error) {
 	list, err := o.API.Budgets(ctx, s.Target.Namespace)
 	if apierrors.IsForbidden(err) {
-		return guard.Budget{Read: guard.No}, nil
+		return snapshot.Budget{Read: snapshot.No}, nil
 	}
 	if err != nil {
-		return guard.Budget{}, fmt.Errorf("list poddisruptionbudgets in %s: %w", s.Target.Namespace, err)
+		return snapshot.Budget{}, fmt.Errorf("list poddisruptionbudgets in %s: %w", s.Target.Namespace, err)
 	}
-	isToEvict := func(p guard.Pod) bool { return s.Intent.Kind == roll.Evict && p.Exists && p.UID == s.Intent.PodUID }
+	isToEvict := func(p snapshot.Pod) bool { return s.Intent.Kind == roll.Evict && p.Exists && p.UID == s.Intent.PodUID }
 	if i := slices.IndexFunc(s.Pods, isToEvict); i >= 0 {
 		return budgetOfEviction(list, s.PodObjects[i]), nil
 	}
@@ -40,8 +40,8 @@ func (o *Observer) budget(ctx context.Context, s *Observation) (guard.Budget, er
 }
 
 // BudgetOfRollout says what the specs of the budgets mean for the StatefulSet. A pod that is missing may be nil.
-func BudgetOfRollout(list []policyv1.PodDisruptionBudget, object *appsv1.StatefulSet, pods []*corev1.Pod) guard.Budget {
-	set, b := toSet(object), guard.Budget{Read: guard.Yes}
+func BudgetOfRollout(list []policyv1.PodDisruptionBudget, object *appsv1.StatefulSet, pods []*corev1.Pod) snapshot.Budget {
+	set, b := toSet(object), snapshot.Budget{Read: snapshot.Yes}
 	// In a rollout that changes labels, a budget may select only the old pods, or only the new ones. So each pod counts
 	// with the labels of each template.
 	var templates []labels.Set
@@ -114,14 +114,14 @@ func AllowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
 }
 
 // budgetOfEviction reads the budgets as the API server does when it evicts this pod.
-func budgetOfEviction(list []policyv1.PodDisruptionBudget, pod *corev1.Pod) guard.Budget {
+func budgetOfEviction(list []policyv1.PodDisruptionBudget, pod *corev1.Pod) snapshot.Budget {
 	budgets := Selecting(list, pod.Labels)
 	needsNoBudget := slices.Contains([]corev1.PodPhase{corev1.PodPending, corev1.PodSucceeded, corev1.PodFailed}, pod.Status.Phase)
 	if len(budgets) == 0 || needsNoBudget {
-		return guard.Budget{Read: guard.Yes}
+		return snapshot.Budget{Read: snapshot.Yes}
 	}
 	names := namesOf(budgets)
-	b := guard.Budget{Read: guard.Yes, Found: true, Name: names[0]}
+	b := snapshot.Budget{Read: snapshot.Yes, Found: true, Name: names[0]}
 	if len(budgets) > 1 {
 		b.Overlap = names
 		return b

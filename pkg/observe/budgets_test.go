@@ -11,9 +11,10 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // budgetFrom selects all pods, unless its spec has a selector.
@@ -63,7 +64,7 @@ func TestOnlyTheSpecOfABudgetHoldsARollout(t *testing.T) {
 		cluster.Pods["etcd-0"].Labels["chart"] = "old"
 		cluster.PodDisruptionBudgets = []policyv1.PodDisruptionBudget{budgetFrom(t, "b", c.spec, c.status)}
 		_, d := decide(t, cluster)
-		if holds := strings.Contains(d.Message, "DisruptionAllowed"); holds != c.holds || !holds && d.Step != roll.StepReplace {
+		if holds := strings.Contains(d.Message, "DisruptionAllowed"); holds != c.holds || !holds && d.Step != rollout.StepReplace {
 			t.Errorf("%+v: %s", c, d.Message)
 		}
 	}
@@ -88,7 +89,7 @@ func TestAllBudgetsOfThePodsCountInAnyOrder(t *testing.T) {
 	} {
 		for range 2 {
 			slices.Reverse(c.list)
-			got := BudgetOfRollout(c.list, observetest.StatefulSet(3), nil)
+			got := BudgetOfRollout(c.list, fixture.StatefulSet(3), nil)
 			if got.Name != c.named || !slices.Equal(got.Overlap, c.overlap) || got.AnotherBlocks != c.anotherBlocks {
 				t.Errorf("%s: %+v", name, got)
 			}
@@ -131,8 +132,8 @@ func TestABudgetRefusesOnlyTheEvictionsThatKubernetesWouldRefuse(t *testing.T) {
 		"two budgets, Failed":      {two, corev1.PodFailed, false, ""},
 		"two budgets, Succeeded":   {two, corev1.PodSucceeded, false, ""},
 	} {
-		s := guard.Snapshot{Pods: []guard.Pod{{Ready: c.ready}}, Budget: budgetOfEviction(c.list, &corev1.Pod{Status: corev1.PodStatus{Phase: c.phase}})}
-		f := guard.JudgeGate(guard.DisruptionAllowed, s, guard.Plan{Evicts: true})
+		s := snapshot.Snapshot{Pods: []snapshot.Pod{{Ready: c.ready}}, Budget: budgetOfEviction(c.list, &corev1.Pod{Status: corev1.PodStatus{Phase: c.phase}})}
+		f := guard.JudgeGate(guard.DisruptionAllowed, s, snapshot.Plan{Evicts: true})
 		if f.Passed != (c.refusal == "") || !strings.Contains(f.Measured, c.refusal) {
 			t.Errorf("%s: passed is %t: %s", name, f.Passed, f.Measured)
 		}

@@ -6,7 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/claims"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -24,22 +25,22 @@ func (s *Observation) dependsOnClaims(d roll.Decision) bool {
 	}
 	rehearsalFindsClaim := s.Draft != nil && s.Draft.Failure != "" // and would take the blame for it
 	acts := s.Probed && (d.Outcome == roll.Stepped || d.Effect.Kind == roll.DeletePod || rehearsalFindsClaim)
-	advises := command != "" || d.Reason == roll.ReasonDeleteNeeded
+	advises := command != "" || d.Reason == rollout.ReasonDeleteNeeded
 	switch {
-	case s.Claims.Read != guard.Unknown, d.Step == roll.StepLock: // a lock must never wait
+	case s.Claims.Read != snapshot.Unknown, d.Step == rollout.StepLock: // a lock must never wait
 		return false
 	case s.Intent.Kind == roll.Evict:
 		return acts
 	}
-	blockedByThem := s.Status.Reason == roll.ReasonClaimDeleted || s.Status.Reason == roll.ReasonClaimsUnreadable
+	blockedByThem := s.Status.Reason == rollout.ReasonClaimDeleted || s.Status.Reason == rollout.ReasonClaimsUnreadable
 	return len(s.Outdated()) > 0 && (acts || advises || blockedByThem)
 }
 
 func (o *Observer) readClaims(ctx context.Context, s *Observation) (err error) {
-	s.Claims.Read = guard.No
+	s.Claims.Read = snapshot.No
 	if api, readsClaims := o.API.(claimReader); readsClaims {
 		s.Claims, err = claims.Read(ctx, api.Claim, s.Object, s.PodObjects)
 	}
-	s.Claims.Denied = s.Claims.Read == guard.No && !s.forPerson
+	s.Claims.Denied = s.Claims.Read == snapshot.No && !s.forPerson
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -36,13 +37,13 @@ func TestTheClaimsAreReadOnlyBeforeADeletion(t *testing.T) {
 		cluster       *fakeCluster
 		intent        roll.Intent
 		mayGet, reads bool
-		want          roll.Reason
+		want          rollout.Reason
 	}{
-		"before a step":          {newFakeCluster(3).withNewTemplate(), roll.Intent{}, true, true, roll.ReasonClaimDeleted},
-		"before an eviction":     {newFakeCluster(3), evict, true, true, roll.ReasonClaimDeleted},
-		"without the permission": {newFakeCluster(3).withNewTemplate(), roll.Intent{}, false, true, roll.ReasonClaimsUnreadable},
-		"a drain without it":     {newFakeCluster(3), evict, false, true, roll.ReasonEvicting},
-		"without a rollout":      {newFakeCluster(3), roll.Intent{}, true, false, roll.ReasonConverged},
+		"before a step":          {newFakeCluster(3).withNewTemplate(), roll.Intent{}, true, true, rollout.ReasonClaimDeleted},
+		"before an eviction":     {newFakeCluster(3), evict, true, true, rollout.ReasonClaimDeleted},
+		"without the permission": {newFakeCluster(3).withNewTemplate(), roll.Intent{}, false, true, rollout.ReasonClaimsUnreadable},
+		"a drain without it":     {newFakeCluster(3), evict, false, true, rollout.ReasonEvicting},
+		"without a rollout":      {newFakeCluster(3), roll.Intent{}, true, false, rollout.ReasonConverged},
 	} {
 		for name, pod := range c.cluster.Pods {
 			pod.Spec.NodeName = "node-a"

@@ -1,14 +1,15 @@
 package observe
 
 import (
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 var (
-	etcdSet, etcdPod = observetest.StatefulSet, observetest.Pod
-	forbidden        = observetest.Forbidden
-	noon             = observetest.Noon
+	etcdSet, etcdPod = fixture.StatefulSet, fixture.Pod
+	forbidden        = fixture.Forbidden
+	noon             = fixture.Noon
 )
 
 // fakeCluster is a fake API server with a fake etcd cluster.

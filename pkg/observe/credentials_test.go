@@ -10,9 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 	"github.com/etcdroll/etcdroll/test/selfsigned"
@@ -23,7 +24,7 @@ func newTLSCluster(t *testing.T) *fakeCluster {
 	t.Helper()
 	cluster := newFakeCluster(3).withNewTemplate()
 	status := cluster.StatefulSet.Status
-	cluster.StatefulSet = observetest.StatefulSetWithTLS()
+	cluster.StatefulSet = fixture.StatefulSetWithTLS()
 	cluster.StatefulSet.Status = status
 	cluster.podsRunTheTemplate()
 	cert, key := selfsigned.New(t, "etcd", noon.Add(time.Hour))
@@ -76,7 +77,7 @@ func TestARenewedCertificateIsUsedForTheNextEvent(t *testing.T) {
 // newObserver returns an observer of the fake cluster. Its clock stands still.
 func newObserver(cluster *fakeCluster) *Observer {
 	began := time.Now()
-	return &Observer{API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: func() time.Time { return began }, Log: slog.New(slog.DiscardHandler)}
+	return &Observer{API: cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return cluster }, Clock: func() time.Time { return began }, Log: slog.New(slog.DiscardHandler)}
 }
 
 // If only one member refuses the credentials, the fault is in this member.
@@ -84,16 +85,16 @@ func TestCredentialsAreInvalidOnlyIfAllMembersRefuseThem(t *testing.T) {
 	for name, refusing := range map[string]int{"all": 3, "one": 1} {
 		cluster := newTLSCluster(t)
 		for i := range refusing {
-			*cluster.Members[i] = guard.Member{Problem: guard.CertificateRefused, Detail: "Status: certificate of etcd-" + string(rune('0'+i)) + ".etcd.db.svc refused: expired"}
+			*cluster.Members[i] = snapshot.Member{Problem: snapshot.CertificateRefused, Detail: "Status: certificate of etcd-" + string(rune('0'+i)) + ".etcd.db.svc refused: expired"}
 		}
 		s, d, err := newObserver(cluster).Decide(context.Background(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if refusing == 3 && (d.Reason != roll.ReasonCredentialsInvalid || !golden.Matches(t, name, d.Message) || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
+		if refusing == 3 && (d.Reason != rollout.ReasonCredentialsInvalid || !golden.Matches(t, name, d.Message) || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
 			t.Errorf("%s: %s: %s", name, d.Reason, d.Message)
 		}
-		if refusing == 1 && (d.Outcome != roll.Blocked || d.Reason == roll.ReasonCredentialsInvalid || s.ConfigProblem != nil || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
+		if refusing == 1 && (d.Outcome != roll.Blocked || d.Reason == rollout.ReasonCredentialsInvalid || s.ConfigProblem != nil || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
 			t.Errorf("%s: %s: %s", name, d.Reason, d.Message)
 		}
 	}
@@ -102,9 +103,9 @@ func TestCredentialsAreInvalidOnlyIfAllMembersRefuseThem(t *testing.T) {
 // The message must not name the user, so it names the Secret.
 func TestAMissingRightInEtcdNamesTheSecretOfTheUser(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("ops"), "password": []byte("x")})
+	cluster.Secrets["user"] = fixture.OwnSecret(map[string][]byte{"username": []byte("ops"), "password": []byte("x")})
 	cluster.configure("auth: {secretName: user}")
-	*cluster.Members[1] = guard.Member{Problem: guard.PermissionDenied, Detail: "Status: permission denied"}
+	*cluster.Members[1] = snapshot.Member{Problem: snapshot.PermissionDenied, Detail: "Status: permission denied"}
 	if _, d := decide(t, cluster); !golden.Matches(t, "", d.Message) {
 		t.Errorf("%s: %s", d.Reason, d.Message)
 	}

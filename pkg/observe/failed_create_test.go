@@ -7,13 +7,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 func TestTheLatestEventSaysWhyAPodIsNotCreated(t *testing.T) {
 	event := func(age time.Duration, message string) corev1.Event {
-		return corev1.Event{LastTimestamp: metav1.NewTime(observetest.Noon.Add(-age)), Message: message}
+		return corev1.Event{LastTimestamp: metav1.NewTime(fixture.Noon.Add(-age)), Message: message}
 	}
 	for _, c := range []struct {
 		name   string

@@ -3,18 +3,19 @@ package observe
 import (
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // FuzzRecord checks that no text in the annotation causes a panic, and that every valid
 // record can be written and read again.
 func FuzzRecord(f *testing.F) {
-	full, err := stored.EncodeRecord(roll.Record{
-		UID: "u", Seq: 3, Target: observetest.NewRevision, Started: noon, Step: &roll.Step{Kind: roll.StepReplace, Index: 2, PodUID: "p", Started: noon},
-		Attempts: map[int]int{2: 1}, Members: map[int]guard.ID{0: 5}, RecentRevisions: []roll.SeenRevision{{Target: "x", At: noon}}, Stops: []roll.Stop{{Reason: roll.ReasonPaused, From: noon}},
+	full, err := stored.EncodeRecord(rollout.Record{
+		UID: "u", Seq: 3, Target: fixture.NewRevision, Started: noon, Step: &rollout.Step{Kind: rollout.StepReplace, Index: 2, PodUID: "p", Started: noon},
+		Attempts: map[int]int{2: 1}, Members: map[int]snapshot.ID{0: 5}, RecentRevisions: []rollout.SeenRevision{{Target: "x", At: noon}}, Stops: []rollout.Stop{{Reason: rollout.ReasonPaused, From: noon}},
 	})
 	if err != nil {
 		f.Fatal(err)

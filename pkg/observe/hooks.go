@@ -12,8 +12,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -21,14 +22,14 @@ import (
 const hookDeadlineSeconds = 3600
 
 // hookJob makes a Job from the CronJob, as kubectl create job --from does.
-func hookJob(cronJob *batchv1.CronJob, wanted roll.Job, set guard.Set) *batchv1.Job {
+func hookJob(cronJob *batchv1.CronJob, wanted rollout.Job, set snapshot.Set) *batchv1.Job {
 	template := cronJob.Spec.JobTemplate.DeepCopy()
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}, Spec: template.Spec}
-	metav1.SetMetaDataLabel(&job.ObjectMeta, events.LabelCronJob, cronJob.Name)
+	metav1.SetMetaDataLabel(&job.ObjectMeta, keys.LabelCronJob, cronJob.Name)
 	pod := &job.Spec.Template.ObjectMeta
-	metav1.SetMetaDataAnnotation(pod, events.AnnotationRevision, wanted.Target)
-	if wanted.Kind == roll.JobAfterEach {
-		metav1.SetMetaDataAnnotation(pod, events.AnnotationPod, set.PodName(wanted.Index))
+	metav1.SetMetaDataAnnotation(pod, keys.AnnotationRevision, wanted.Target)
+	if wanted.Kind == rollout.JobAfterEach {
+		metav1.SetMetaDataAnnotation(pod, keys.AnnotationPod, set.PodName(wanted.Index))
 	}
 	job.Spec.Suspend = nil
 	if job.Spec.ActiveDeadlineSeconds == nil {
@@ -70,7 +71,7 @@ func judgeHook(job *batchv1.Job, pods []corev1.Pod, warnings []corev1.Event) (st
 // lacksImageOrConfig names the faults that the kubelet retries until the deadline of the Job, whatever its backoffLimit.
 func lacksImageOrConfig(pod corev1.Pod) bool {
 	trouble := Pod(&pod, "").Trouble
-	return pod.Status.Phase == corev1.PodPending && (trouble == guard.ImageTrouble || trouble == guard.ConfigTrouble)
+	return pod.Status.Phase == corev1.PodPending && (trouble == snapshot.ImageTrouble || trouble == snapshot.ConfigTrouble)
 }
 
 // ownContainersEnded says that only containers which a webhook has injected keep the pod, and so the Job, from ending.

@@ -13,11 +13,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 // volumeOf returns a volume with the files of a ConfigMap. The volume has the same name.
@@ -79,7 +79,7 @@ func TestAnUncertainDataDirectoryDoesNotCountAsPersistent(t *testing.T) {
 		"a user named etcd":                           {setWithCommand([]string{"gosu", "etcd", "sh", "-c", "exec etcd --data-dir=/tmp/etcd"}, official), nil},
 		"the configuration file has one of two texts": {setWithCommand(sh(`if [ "$MODE" = fast ]; then echo "data-dir: /tmp" > /e.yaml; else echo "data-dir: /var/lib/etcd" > /e.yaml; fi; exec etcd --config-file=/e.yaml`), mode), nil},
 	} {
-		if got := podspec.Template(c.set, c.maps); got.Data == guard.Persistent {
+		if got := podspec.Template(c.set, c.maps); got.Data == snapshot.Persistent {
 			t.Errorf("%s: %s", name, got.DataDetail)
 		}
 	}
@@ -109,7 +109,7 @@ exec etcd --listen-client-urls=http://0.0.0.0:2379`
 // The pod started with LEAVE=true, so its preStop hook removes the member from the cluster. Then
 // a person changed the ConfigMap to LEAVE=false. The running pod keeps the old value.
 func TestAConfigMapDoesNotChangeTheVariablesOfARunningPod(t *testing.T) {
-	pod := etcdPod("etcd-0", observetest.OldRevision)
+	pod := etcdPod("etcd-0", fixture.OldRevision)
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{fromConfigMap("LEAVE")}
 	setPreStop(&pod.Spec.Containers[0], "sh", "-c", `if [ "$LEAVE" = true ]; then etcdctl member remove $ID; fi`)
 	if len(podspec.RiskOfPod(pod, podspec.ConfigMaps{"settings": {"LEAVE": "false"}})) == 0 {

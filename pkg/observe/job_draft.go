@@ -12,7 +12,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +21,7 @@ import (
 const jobTTLSeconds = 24 * 3600
 
 // draftJob builds the Job, and asks the API server whether it would accept it.
-func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job) error {
+func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted rollout.Job) error {
 	earlier := cmp.Or(s.Draft, &roll.JobDraft{})
 	s.Draft = &roll.JobDraft{Name: wanted.Name, Early: wanted.Early,
 		NotChecked: earlier.NotChecked, Skipped: earlier.Skipped, Dropped: earlier.Dropped}
@@ -30,14 +31,14 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job
 	case !readsJobs && !s.forPerson:
 		s.Draft.Problem = noJobReader
 	case !readsJobs: // the plugin judges a manifest
-	case wanted.Kind == roll.JobRehearsal:
+	case wanted.Kind == rollout.JobRehearsal:
 		err = o.draftRehearsal(ctx, api, s, wanted)
 	default:
 		err = draftHook(ctx, api, s, wanted)
 	}
 	switch {
 	case s.forPerson: // a person's permissions say nothing about those of the function
-		if s.Draft.Problem == "" && s.Status.Reason == roll.ReasonJobRefused {
+		if s.Draft.Problem == "" && s.Status.Reason == rollout.ReasonJobRefused {
 			s.Draft.Problem = cmp.Or(s.jobs().Problem, s.Status.Message)
 		}
 	case err == nil:
@@ -50,7 +51,7 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job
 }
 
 // tryJob makes the dry run.
-func (s *Observation) tryJob(ctx context.Context, api JobReader, job *batchv1.Job, wanted roll.Job) error {
+func (s *Observation) tryJob(ctx context.Context, api JobReader, job *batchv1.Job, wanted rollout.Job) error {
 	if s.forPerson {
 		return nil
 	}
@@ -67,7 +68,7 @@ func lacksPermission(err error) bool {
 	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), " cannot ") && strings.Contains(err.Error(), " resource ")
 }
 
-func refusalWords(err error, wanted roll.Job) string {
+func refusalWords(err error, wanted rollout.Job) string {
 	// The name changes with each write. In the message, it would cause the next write.
 	words := strings.ReplaceAll(err.Error(), wanted.Name, string(wanted.Kind))
 	if lacksPermission(err) {
@@ -77,18 +78,18 @@ func refusalWords(err error, wanted roll.Job) string {
 }
 
 // asOwnJob adds what all Jobs of etcdroll have. The admission policy relies on it.
-func (s *Observation) asOwnJob(job *batchv1.Job, wanted roll.Job) *batchv1.Job {
+func (s *Observation) asOwnJob(job *batchv1.Job, wanted rollout.Job) *batchv1.Job {
 	job.Name, job.Namespace = wanted.Name, s.Target.Namespace
 	job.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: s.Object.Name, UID: s.Object.UID}}
-	metav1.SetMetaDataAnnotation(&job.ObjectMeta, events.AnnotationStatefulSet, s.Object.Name)
-	metav1.SetMetaDataLabel(&job.ObjectMeta, events.LabelJob, string(wanted.Kind))
-	metav1.SetMetaDataLabel(&job.Spec.Template.ObjectMeta, events.LabelJob, string(wanted.Kind))
+	metav1.SetMetaDataAnnotation(&job.ObjectMeta, keys.AnnotationStatefulSet, s.Object.Name)
+	metav1.SetMetaDataLabel(&job.ObjectMeta, keys.LabelJob, string(wanted.Kind))
+	metav1.SetMetaDataLabel(&job.Spec.Template.ObjectMeta, keys.LabelJob, string(wanted.Kind))
 	job.Spec.TTLSecondsAfterFinished = new(int32(jobTTLSeconds))
 	return job
 }
 
 // draftHook says in the draft why a CronJob cannot be used.
-func draftHook(ctx context.Context, api JobReader, s *Observation, wanted roll.Job) error {
+func draftHook(ctx context.Context, api JobReader, s *Observation, wanted rollout.Job) error {
 	cronJob, err := api.CronJob(ctx, s.Target.Namespace, wanted.CronJob)
 	switch {
 	case apierrors.IsNotFound(err):

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -76,7 +77,7 @@ func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, 
 		return err
 	}
 	warnings := o.warningsAbout(ctx, job, pods)
-	if recorded.Kind != roll.JobRehearsal {
+	if recorded.Kind != rollout.JobRehearsal {
 		status.State, status.Words, status.Finished = judgeHook(job, pods, warnings)
 		return nil
 	}
@@ -103,9 +104,9 @@ var rehearsalStates = map[rehearsal.State]roll.JobState{
 }
 
 // jobs is what the record knows about the Jobs for the present template.
-func (s *Observation) jobs() roll.Jobs {
+func (s *Observation) jobs() rollout.Jobs {
 	if s.Record.UID != s.Set.UID || s.Record.Target != s.Set.UpdateRevision {
-		return roll.Jobs{}
+		return rollout.Jobs{}
 	}
 	return s.Record.Jobs
 }

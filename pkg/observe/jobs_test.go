@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -51,7 +52,7 @@ func TestAStuckRehearsalEndsIfAMemberWaitsForItsNode(t *testing.T) {
 		member := &cluster.Pods["etcd-2"].Spec
 		member.NodeName, member.NodeSelector = c.node, c.selector
 		s, _ := decide(t, cluster)
-		s.Record.Jobs.Current = &roll.Job{Kind: roll.JobRehearsal, Index: 2}
+		s.Record.Jobs.Current = &rollout.Job{Kind: rollout.JobRehearsal, Index: 2}
 		job := s.asOwnJob(&batchv1.Job{}, *s.Record.Jobs.Current)
 		job.UID, job.Spec.Template.Spec.Containers = "job", []corev1.Container{{Name: "etcd"}}
 		var status roll.JobStatus

@@ -16,9 +16,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -54,7 +54,7 @@ var drainTaints = []string{"karpenter.sh/disrupted", "ToBeDeletedByClusterAutosc
 // onDrainedNodes lists the pods whose nodes are being drained, or will be next. If etcdroll cannot read a node,
 // for example because it has no right to, the node counts as not drained. At worst, the leadership
 // then moves once more than necessary.
-func (o *Observer) onDrainedNodes(ctx context.Context, pods []guard.Pod) []int {
+func (o *Observer) onDrainedNodes(ctx context.Context, pods []snapshot.Pod) []int {
 	drains := func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) }
 	return lookup.Indexes(len(pods), func(i int) bool {
 		node, err := o.nodeIfAny(ctx, pods[i].Node)
@@ -157,8 +157,8 @@ func (s *Observation) explainRefusals(routes []route) {
 		}
 		asked++
 		c := routes[i].credentials
-		refuses := m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated
-		lacksRight := m.Problem == guard.PermissionDenied // the member accepts the credentials, but their user lacks a right
+		refuses := m.Problem == snapshot.CertificateRefused || m.Problem == snapshot.Unauthenticated
+		lacksRight := m.Problem == snapshot.PermissionDenied // the member accepts the credentials, but their user lacks a right
 		areAtFault := (refuses || lacksRight) && !m.OutdatedCA
 		if len(c.Origins) > 0 && areAtFault {
 			s.Members[i].Detail = fmt.Sprintf("%s (%s)", m.Detail, strings.Join(c.Origins, ", ")) // names the Secret, but not the user
@@ -171,9 +171,9 @@ func (s *Observation) explainRefusals(routes []route) {
 		}
 	}
 	if asked > 0 && len(refusals) == asked {
-		message, setting := refusals[0], guard.Setting{}
-		if s.Auth == guard.Yes && s.Settings.AuthSecret == "" {
-			setting = guard.Setting{Key: "auth.secretName", Value: "NAME"}
+		message, setting := refusals[0], snapshot.Setting{}
+		if s.Auth == snapshot.Yes && s.Settings.AuthSecret == "" {
+			setting = snapshot.Setting{Key: "auth.secretName", Value: "NAME"}
 			message += "; etcd asks for a user: set auth.secretName in " + settings.ConfigKey + " to the Secret with the user's password"
 			if s.Settings.TLS {
 				message += ", or tls.secretName to the Secret with the user's client certificate"
@@ -191,6 +191,6 @@ func (s *Observation) MayNeedLeaderMove(ctx context.Context, index int) bool {
 }
 
 // MoveLeader asks the member at this index to transfer the leadership.
-func (s *Observation) MoveLeader(ctx context.Context, index int, to guard.ID) error {
+func (s *Observation) MoveLeader(ctx context.Context, index int, to snapshot.ID) error {
 	return s.connection.MoveLeader(ctx, index, to)
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -22,12 +22,12 @@ func (s *Observation) addMetrics(ctx context.Context) {
 // more (invariant I6), so if both decisions are the same, the metrics cannot change it.
 func dependsOnConnections(o roll.Observed) bool {
 	o.Members = slices.Clone(o.Members)
-	everyone := lookup.Map(o.Members, func(m guard.Member) guard.ID { return m.ID })
-	decideWith := func(peers []guard.ID) roll.Decision {
+	everyone := lookup.Map(o.Members, func(m snapshot.Member) snapshot.ID { return m.ID })
+	decideWith := func(peers []snapshot.ID) roll.Decision {
 		for i := range o.Members {
 			o.Members[i].ActivePeers = peers
 		}
 		return roll.Next(o)
 	}
-	return !reflect.DeepEqual(decideWith([]guard.ID{}), decideWith(everyone))
+	return !reflect.DeepEqual(decideWith([]snapshot.ID{}), decideWith(everyone))
 }

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -27,7 +27,7 @@ func (m *metricsOnDemand) Probe(ctx context.Context, endpoints []etcd.Endpoint, 
 	r := m.fakeCluster.Probe(ctx, endpoints, login)
 	whole := slices.Clone(r.Members)
 	for i := range r.Members {
-		r.Members[i].ActivePeers, r.Members[i].MadeSnapshot = nil, guard.Unknown
+		r.Members[i].ActivePeers, r.Members[i].MadeSnapshot = nil, snapshot.Unknown
 	}
 	r.ReadMetrics = func(context.Context) {
 		m.reads++
@@ -39,7 +39,7 @@ func (m *metricsOnDemand) Probe(ctx context.Context, endpoints []etcd.Endpoint, 
 func decideThrough(t *testing.T, api members.API, cluster *fakeCluster, intent roll.Intent) roll.Decision {
 	t.Helper()
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(guard.Limits) members.API { return api }
+	o.NewEtcdAPI = func(snapshot.Limits) members.API { return api }
 	_, d, err := o.Decide(t.Context(), target, intent)
 	if err != nil {
 		t.Fatal(err)
@@ -57,10 +57,10 @@ func TestMetricsOnDemandChangeNoDecision(t *testing.T) {
 		version := []string{"3.5.35", "3.6.16"}[random.IntN(2)]
 		for i := range replicas {
 			m := cluster.Members[i]
-			m.Version, m.MadeSnapshot, m.ActivePeers = version, guard.No, []guard.ID{}
+			m.Version, m.MadeSnapshot, m.ActivePeers = version, snapshot.No, []snapshot.ID{}
 			for peer := range replicas {
 				if random.IntN(3) > 0 {
-					m.ActivePeers = append(m.ActivePeers, observetest.MemberID(peer))
+					m.ActivePeers = append(m.ActivePeers, fixture.MemberID(peer))
 				}
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/successor"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // objectCache reads each object of one observation once, however many pods use it.
@@ -84,9 +84,9 @@ func (c *objectCache) finder(ctx context.Context, namespace string) func(kind, n
 		}
 		switch {
 		case err == nil:
-			return successor.Object{Exists: guard.Yes, Data: data}
+			return successor.Object{Exists: snapshot.Yes, Data: data}
 		case apierrors.IsNotFound(err):
-			return successor.Object{Exists: guard.No}
+			return successor.Object{Exists: snapshot.No}
 		case !apierrors.IsForbidden(err):
 			c.err = cmp.Or(c.err, fmt.Errorf("get %s %s/%s: %w", kind, namespace, name, err))
 		}

@@ -18,13 +18,15 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -32,7 +34,7 @@ import (
 // only if a decision needs their state.
 type Observer struct {
 	API        API
-	NewEtcdAPI func(guard.Limits) members.API
+	NewEtcdAPI func(snapshot.Limits) members.API
 	Clock      Clock
 	Log        *slog.Logger
 	// Present reads the objects of the running pods, if API shows a manifest that is not applied yet.
@@ -47,7 +49,7 @@ type Observer struct {
 	// MayListServices does the same for Services.
 	MayListServices func(ctx context.Context) bool
 	// Resolve asks the cluster's DNS for the names of the pods. It is nil outside the cluster.
-	Resolve func(context.Context, []*corev1.Pod) guard.DNS
+	Resolve func(context.Context, []*corev1.Pod) snapshot.DNS
 	// Unauthenticated means that roll-fn accepts events from every sender. The Observer adds this to each observation,
 	// because etcdroll warns people with an annotation of the StatefulSet.
 	Unauthenticated bool
@@ -172,14 +174,14 @@ func (o *Observer) copyMetadata(s *Observation) {
 	if err := state.HistoryErr; err != nil {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
-	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
-	s.LastMemberApproved, s.WindowWaived = annotations[events.AnnotationLastMemberApproved], annotations[events.AnnotationWindowWaived]
-	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
+	s.Paused, s.Approved = keys.IsPaused(annotations), annotations[keys.AnnotationApproved]
+	s.LastMemberApproved, s.WindowWaived = annotations[keys.AnnotationLastMemberApproved], annotations[keys.AnnotationWindowWaived]
+	s.Release, s.ResumeToken = annotations[keys.AnnotationRelease], annotations[keys.AnnotationResume]
 	s.OtherManagers = ownership.OtherOwners(s.Object.ManagedFields)
-	_, s.OwnsPartitionField = ownership.Anchored(s.Object, events.FieldManager, ownership.Partition)
+	_, s.OwnsPartitionField = ownership.Anchored(s.Object, keys.FieldManager, ownership.Partition)
 	s.OverrideDigest = stored.OverrideDigest(annotations)
-	var problem *roll.ConfigProblem
-	s.Overrides, s.Notes, problem = stored.Overrides(annotations[events.AnnotationOverride])
+	var problem *rollout.ConfigProblem
+	s.Overrides, s.Notes, problem = Overrides(annotations[keys.AnnotationOverride])
 	if problem != nil {
 		problem.HidesOverrides = true
 	}
@@ -190,7 +192,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 // preStop hooks of the pods, which may run an older template.
 func (o *Observer) readPodsAndSettings(ctx context.Context, s *Observation) error {
 	count := s.Set.PodCount()
-	s.PodObjects, s.Pods = make([]*corev1.Pod, count), make([]guard.Pod, count)
+	s.PodObjects, s.Pods = make([]*corev1.Pod, count), make([]snapshot.Pod, count)
 	podErrors := make([]error, count)
 	var configYAML string
 	var settingsError error
@@ -240,7 +242,7 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 func isTokenVolume(v corev1.Volume) bool { return strings.HasPrefix(v.Name, "kube-api-access-") }
 
 // pod reads the pod with index i. It returns nil if the pod does not exist.
-func (o *Observer) pod(ctx context.Context, set guard.Set, i int) (*corev1.Pod, error) {
+func (o *Observer) pod(ctx context.Context, set snapshot.Set, i int) (*corev1.Pod, error) {
 	pod, err := o.API.Pod(ctx, set.Namespace, set.PodName(i))
 	if apierrors.IsNotFound(err) {
 		return nil, nil
@@ -266,7 +268,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) (string, er
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
 	s.Template.Placement = podspec.Placement(&s.Object.Spec.Template.Spec)
 	if minor := s.jobs().Version; minor != "" {
-		s.Template.Rehearsed = guard.ParseVersion(minor + ".0")
+		s.Template.Rehearsed = snapshot.ParseVersion(minor + ".0")
 	}
 	configured := settings.Defaults()
 	if problem == nil {
@@ -290,8 +292,8 @@ func (o *Observer) useSettings(s *Observation, configured settings.Settings) {
 // readConfigMaps reads the ConfigMaps that the containers use, and stores them in maps. They may
 // have scripts and settings of etcd. A missing ConfigMap is not an error: either it is optional,
 // or the pod cannot start anyway.
-func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*roll.ConfigProblem, error) {
-	var forbidden *roll.ConfigProblem
+func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*rollout.ConfigProblem, error) {
+	var forbidden *rollout.ConfigProblem
 	for _, name := range podspec.UsedObjects("ConfigMap", spec) {
 		if maps[name] != nil {
 			continue
@@ -312,18 +314,18 @@ func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1
 
 // readConfigYAML reads config.yaml from the ConfigMap that an annotation of the StatefulSet
 // names. Without the annotation, the text is empty.
-func (o *Observer) readConfigYAML(ctx context.Context, set *appsv1.StatefulSet) (string, *roll.ConfigProblem, error) {
-	name, named := set.Annotations[events.AnnotationConfig]
+func (o *Observer) readConfigYAML(ctx context.Context, set *appsv1.StatefulSet) (string, *rollout.ConfigProblem, error) {
+	name, named := set.Annotations[keys.AnnotationConfig]
 	if !named {
 		return "", nil, nil
 	}
 	if len(validation.IsDNS1123Subdomain(name)) > 0 {
-		return "", settings.Invalid("annotation %s: %s is no name of a ConfigMap: correct or remove it", events.AnnotationConfig, safetext.Quoted(name)), nil
+		return "", settings.Invalid("annotation %s: %s is no name of a ConfigMap: correct or remove it", keys.AnnotationConfig, safetext.Quoted(name)), nil
 	}
 	m, err := o.API.ConfigMap(ctx, set.Namespace, name)
 	switch {
 	case apierrors.IsNotFound(err):
-		return "", settings.Invalid("ConfigMap %s (annotation %s) does not exist in namespace %s: create it, or remove the annotation", name, events.AnnotationConfig, set.Namespace), nil
+		return "", settings.Invalid("ConfigMap %s (annotation %s) does not exist in namespace %s: create it, or remove the annotation", name, keys.AnnotationConfig, set.Namespace), nil
 	case apierrors.IsForbidden(err):
 		return "", settings.Invalid("no permission to get ConfigMap %s in namespace %s: name it in the function's Role", name, set.Namespace), nil
 	case err != nil:

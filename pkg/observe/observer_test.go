@@ -10,11 +10,12 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -35,20 +36,20 @@ func TestAnInvalidConfigurationBlocksWithAMessage(t *testing.T) {
 		configMap         *corev1.ConfigMap // with the name roll; nil if there is none
 		err               error             // when etcdroll reads this ConfigMap
 	}{
-		"no ConfigMap": {events.AnnotationConfig, "roll", nil, nil},
-		"no key":       {events.AnnotationConfig, "roll", &corev1.ConfigMap{}, nil},
-		"no right":     {events.AnnotationConfig, "roll", nil, forbidden("configmaps")},
-		"no name":      {events.AnnotationConfig, "../x", nil, nil},
-		"unknown key":  {events.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "x: 1"}}, nil},
-		"bad override": {events.AnnotationOverride, "yes please", nil, nil},
-		"bad release":  {events.AnnotationRelease, "a=b", nil, nil},
+		"no ConfigMap": {keys.AnnotationConfig, "roll", nil, nil},
+		"no key":       {keys.AnnotationConfig, "roll", &corev1.ConfigMap{}, nil},
+		"no right":     {keys.AnnotationConfig, "roll", nil, forbidden("configmaps")},
+		"no name":      {keys.AnnotationConfig, "../x", nil, nil},
+		"unknown key":  {keys.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "x: 1"}}, nil},
+		"bad override": {keys.AnnotationOverride, "yes please", nil, nil},
+		"bad release":  {keys.AnnotationRelease, "a=b", nil, nil},
 	} {
 		cluster := newFakeCluster(3).withNewTemplate()
 		cluster.StatefulSet.Annotations[c.annotation] = c.value
 		cluster.ConfigMaps["roll"] = c.configMap
 		cluster.Fails["get configmap roll"] = []error{c.err}
 		_, d := decide(t, cluster)
-		if d.Outcome != roll.Blocked || d.Reason != roll.ReasonConfigInvalid || !golden.Matches(t, name, d.Message) || d.Disruption() > 0 {
+		if d.Outcome != roll.Blocked || d.Reason != rollout.ReasonConfigInvalid || !golden.Matches(t, name, d.Message) || d.Disruption() > 0 {
 			t.Errorf("%s: %s %s: %s", name, d.Outcome, d.Reason, d.Message)
 		}
 	}
@@ -58,7 +59,7 @@ func TestAnInvalidConfigurationBlocksWithAMessage(t *testing.T) {
 // request is an error instead, because the next one may succeed.
 func TestAFailedRequestIsNoInvalidConfiguration(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	cluster.Fails["get configmap roll"] = []error{errors.New("connection reset")}
 	if _, _, err := newObserver(cluster).Decide(t.Context(), target, roll.Intent{}); err == nil {
 		t.Error("Decide returned no error for the failed request")
@@ -67,8 +68,8 @@ func TestAFailedRequestIsNoInvalidConfiguration(t *testing.T) {
 
 func TestMembersAreNotAskedIfTheConfigurationIsInvalid(t *testing.T) {
 	cluster := newFakeCluster(3) // up to date; with a valid configuration, etcdroll would ask the members and mark it as converged
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "missing"
-	if _, d := decide(t, cluster); d.Outcome != roll.Blocked || d.Reason != roll.ReasonConfigInvalid || cluster.Probes > 0 {
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "missing"
+	if _, d := decide(t, cluster); d.Outcome != roll.Blocked || d.Reason != rollout.ReasonConfigInvalid || cluster.Probes > 0 {
 		t.Errorf("%s %s, %d probes", d.Outcome, d.Reason, cluster.Probes)
 	}
 }
@@ -77,8 +78,8 @@ func TestMembersAreNotAskedIfTheConfigurationIsInvalid(t *testing.T) {
 func TestAnUnlockedStatefulSetIsLockedEvenIfTheConfigurationIsInvalid(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "missing"
-	if _, d := decide(t, cluster); d.Step != roll.StepLock {
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "missing"
+	if _, d := decide(t, cluster); d.Step != rollout.StepLock {
 		t.Errorf("%s %s", d.Outcome, d.Reason)
 	}
 }
@@ -117,7 +118,7 @@ func TestBudgetThatAllowsNothingHoldsTheStep(t *testing.T) {
 	}
 	cluster.PodDisruptionBudgets = nil
 	cluster.Fails["list budgets"] = []error{forbidden("poddisruptionbudgets")}
-	if s, d := decide(t, cluster); d.Step != roll.StepReplace || s.Budget.Read != guard.No {
+	if s, d := decide(t, cluster); d.Step != rollout.StepReplace || s.Budget.Read != snapshot.No {
 		t.Errorf("without the right to list: %s: %s", d.Outcome, d.Message)
 	}
 }
@@ -127,7 +128,7 @@ func TestTooManyReplicasCauseFewRequests(t *testing.T) {
 	cluster := newFakeCluster(3)
 	cluster.StatefulSet.Spec.Replicas = new(int32(900))
 	_, d := decide(t, cluster)
-	if d.Reason != roll.ReasonStatefulSetUnsupported || len(cluster.Calls) > 1+guard.MaxReplicas {
+	if d.Reason != rollout.ReasonStatefulSetUnsupported || len(cluster.Calls) > 1+snapshot.MaxReplicas {
 		t.Errorf("%s after %d calls", d.Reason, len(cluster.Calls))
 	}
 }
@@ -137,10 +138,10 @@ func TestTooManyReplicasCauseFewRequests(t *testing.T) {
 func TestAHaltCountsEvenIfTheRecordIsUnreadable(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Annotations = map[string]string{
-		events.AnnotationRollout: "{", events.AnnotationPhase: "Halted",
-		events.AnnotationHaltID: "etcd-b-7", events.AnnotationHaltedRevision: observetest.NewRevision, events.AnnotationReason: "NotReady",
+		keys.AnnotationRollout: "{", keys.AnnotationPhase: "Halted",
+		keys.AnnotationHaltID: "etcd-b-7", keys.AnnotationHaltedRevision: fixture.NewRevision, keys.AnnotationReason: "NotReady",
 	}
-	if _, d := decide(t, cluster); d.Outcome != roll.Done || d.Reason != roll.ReasonNotReady || d.Write != nil && d.Write.Status.HaltID != "etcd-b-7" {
+	if _, d := decide(t, cluster); d.Outcome != roll.Done || d.Reason != rollout.ReasonNotReady || d.Write != nil && d.Write.Status.HaltID != "etcd-b-7" {
 		t.Errorf("%s %s, %d probes", d.Outcome, d.Reason, cluster.Probes)
 	}
 }
@@ -149,8 +150,8 @@ func TestAHaltCountsEvenIfTheRecordIsUnreadable(t *testing.T) {
 // nor a password.
 func TestMembersOfAHaltedSetAreNotAsked(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
-	cluster.StatefulSet.Annotations[events.AnnotationHaltID], cluster.StatefulSet.Annotations[events.AnnotationHaltedRevision] = "etcd-b-7", observetest.NewRevision
-	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	cluster.StatefulSet.Annotations[keys.AnnotationHaltID], cluster.StatefulSet.Annotations[keys.AnnotationHaltedRevision] = "etcd-b-7", fixture.NewRevision
+	cluster.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "auth: {secretName: s}"}}
 	decide(t, cluster)
 	if cluster.Probes > 0 || cluster.Count("get secret s") > 0 {
@@ -172,11 +173,11 @@ func TestOnlyPodsOfTheSetAreContacted(t *testing.T) {
 // A person who sets this annotation wants a pause. A typing error must not let the rollout continue.
 func TestEveryValueExceptFalseAndEmptyPauses(t *testing.T) {
 	for value, want := range map[string]bool{"true": true, "false": false, "": false, "True": true, "yes": true, "0": true} {
-		if got := events.IsPaused(map[string]string{events.AnnotationPaused: value}); got != want {
+		if got := keys.IsPaused(map[string]string{keys.AnnotationPaused: value}); got != want {
 			t.Errorf("paused: %q gives %t", value, got)
 		}
 	}
-	if events.IsPaused(nil) {
+	if keys.IsPaused(nil) {
 		t.Error("a StatefulSet without the annotation is paused")
 	}
 }
@@ -203,7 +204,7 @@ func TestAPodWithARiskyOldHookIsNotReplaced(t *testing.T) {
 	}
 }
 
-func readRecord(text string) (roll.Record, error) {
-	state := stored.Read(map[string]string{events.AnnotationRollout: text})
+func readRecord(text string) (rollout.Record, error) {
+	state := stored.Read(map[string]string{keys.AnnotationRollout: text})
 	return state.Record, state.RecordErr
 }

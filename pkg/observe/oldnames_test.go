@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -21,13 +22,13 @@ func TestAnOldKeyDoesWhatItsNewNameDoes(t *testing.T) {
 		if strings.HasSuffix(name.Old, ".note") {
 			value = "0.5" // not above the key stop
 		}
-		old, current := guard.Setting{Key: name.Old, Value: value}.YAML(), ""
+		old, current := snapshot.Setting{Key: name.Old, Value: value}.YAML(), ""
 		if name.New != "" {
-			current = guard.Setting{Key: name.New, Value: value}.YAML()
+			current = snapshot.Setting{Key: name.New, Value: value}.YAML()
 		}
 		want, _ := settings.Configure(etcdSet(3), current, nil)
 		got, problem := settings.Configure(etcdSet(3), old, nil)
-		if problem != nil || got.Limits != want.Limits || (got.Limits == guard.DefaultLimits()) != (name.New == "") || !slices.Equal(got.Notes, []string{name.Note()}) {
+		if problem != nil || got.Limits != want.Limits || (got.Limits == snapshot.DefaultLimits()) != (name.New == "") || !slices.Equal(got.Notes, []string{name.Note()}) {
 			t.Errorf("%s: %v, %+v, notes %q", old, problem, got.Limits, got.Notes)
 		}
 	}
@@ -47,7 +48,7 @@ func TestOldKeysAreCheckedLikeNewOnes(t *testing.T) {
 }
 
 func TestAnOverrideMayUseTheOldNameOfAGate(t *testing.T) {
-	list, notes, problem := stored.Overrides("gate=Headroom,revision=b,until=2026-12-01T00:00:00Z,reason=r")
+	list, notes, problem := Overrides("gate=Headroom,revision=b,until=2026-12-01T00:00:00Z,reason=r")
 	if problem != nil || len(list) != 1 || list[0].Gate != guard.DatabaseBelowQuota || len(notes) != 1 {
 		t.Errorf("%+v, %q, %v", list, notes, problem)
 	}
@@ -56,7 +57,7 @@ func TestAnOverrideMayUseTheOldNameOfAGate(t *testing.T) {
 func TestEachOldNameHasANewOneThatExists(t *testing.T) {
 	for _, name := range oldnames.All {
 		isGate := slices.ContainsFunc(guard.Gates(), func(g guard.GateInfo) bool { return string(g.Gate) == name.New })
-		if name.Kind == oldnames.Gate && !isGate || name.Kind == oldnames.Reason && roll.Explain(roll.Reason(name.New)).Meaning == "" {
+		if name.Kind == oldnames.Gate && !isGate || name.Kind == oldnames.Reason && roll.Explain(rollout.Reason(name.New)).Meaning == "" {
 			t.Errorf("%s does not exist", name.New)
 		}
 	}
@@ -68,7 +69,7 @@ func TestAnOverrideWithAnOldKeyGetsTodaysKeys(t *testing.T) {
 		"FlagsInvalid/snapshot-count 5": {"FlagsInvalid/snapshot-count", ""},
 		"DataMoves":                     {"DataMoves", ""},
 	} {
-		list, _, problem := stored.Overrides("gate=ChangeSafe,finding=" + written + ",revision=b,until=2026-12-01T00:00:00Z,reason=r")
+		list, _, problem := Overrides("gate=ChangeSafe,finding=" + written + ",revision=b,until=2026-12-01T00:00:00Z,reason=r")
 		if problem != nil || len(list) != 1 || [2]string{list[0].Finding, list[0].Doubt} != want {
 			t.Errorf("%s: %+v, %v", written, list, problem)
 		}

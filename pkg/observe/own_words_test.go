@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/selfsigned"
 )
 
@@ -27,7 +27,7 @@ func TestARefusedCertificateIsExplainedByTheCAInTheSecret(t *testing.T) {
 		cluster := newTLSCluster(t)
 		cluster.Secrets["etcd-tls"].Data = selfsigned.WithCA(t, test.from, test.until)
 		for _, m := range cluster.Members {
-			*m = guard.Member{Problem: guard.CertificateRefused, Alert: test.alert}
+			*m = snapshot.Member{Problem: snapshot.CertificateRefused, Alert: test.alert}
 		}
 		if _, d := decide(t, cluster); !strings.Contains(d.Message, test.want) || strings.Contains(d.Message, "tls.secretName") {
 			t.Errorf("want %q: %s", test.want, d.Message)

@@ -12,23 +12,23 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Pod returns the fields of a pod that decisions need. A nil pod is one that does not exist.
 // owner is the UID of the StatefulSet. The revision comes from the label of the pod and not
 // from its spec, because webhooks may have changed the spec.
-func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
+func Pod(pod *corev1.Pod, owner types.UID) snapshot.Pod {
 	if pod == nil {
-		return guard.Pod{}
+		return snapshot.Pod{}
 	}
-	p := guard.Pod{
+	p := snapshot.Pod{
 		Exists:       true,
 		UID:          string(pod.UID),
 		Owned:        ownedBy(pod, owner),
-		Revision:     pod.Labels[events.PodRevisionLabel],
+		Revision:     pod.Labels[keys.PodRevisionLabel],
 		Terminating:  pod.DeletionTimestamp != nil,
 		Created:      pod.CreationTimestamp.Time,
 		ReadyChanged: pod.CreationTimestamp.Time, // if the condition Ready has no time
@@ -74,7 +74,7 @@ func sidecarFails(pod *corev1.Pod, etcd corev1.ContainerStatus) bool {
 	own, _ := containerTrouble(etcd)
 	hasStarted := etcd.State.Waiting == nil || etcd.RestartCount > 0
 	otherUnready := func(s corev1.ContainerStatus) bool { return s.Name != etcd.Name && !s.Ready }
-	return own == guard.NoTrouble && hasStarted &&
+	return own == snapshot.NoTrouble && hasStarted &&
 		(etcd.Ready && len(pod.Spec.ReadinessGates) > 0 || slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), otherUnready))
 }
 
@@ -111,27 +111,27 @@ func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
 
 // troubles lists the reasons why a container does not start, if waiting longer does not
 // help. The names are those of the kubelet.
-var troubles = map[string]guard.Trouble{
-	"CrashLoopBackOff":           guard.CrashLoop,
-	"ErrImagePull":               guard.ImageTrouble,
-	"ImagePullBackOff":           guard.ImageTrouble,
-	"InvalidImageName":           guard.ImageTrouble,
-	"ErrImageNeverPull":          guard.ImageTrouble,
-	"ImageInspectError":          guard.ImageTrouble,
-	"RegistryUnavailable":        guard.ImageTrouble,
-	"SignatureValidationFailed":  guard.ImageTrouble,
-	"CreateContainerConfigError": guard.ConfigTrouble,
-	"CreateContainerError":       guard.ConfigTrouble,
-	"RunContainerError":          guard.ConfigTrouble,
-	"PostStartHookError":         guard.ConfigTrouble,
+var troubles = map[string]snapshot.Trouble{
+	"CrashLoopBackOff":           snapshot.CrashLoop,
+	"ErrImagePull":               snapshot.ImageTrouble,
+	"ImagePullBackOff":           snapshot.ImageTrouble,
+	"InvalidImageName":           snapshot.ImageTrouble,
+	"ErrImageNeverPull":          snapshot.ImageTrouble,
+	"ImageInspectError":          snapshot.ImageTrouble,
+	"RegistryUnavailable":        snapshot.ImageTrouble,
+	"SignatureValidationFailed":  snapshot.ImageTrouble,
+	"CreateContainerConfigError": snapshot.ConfigTrouble,
+	"CreateContainerError":       snapshot.ConfigTrouble,
+	"RunContainerError":          snapshot.ConfigTrouble,
+	"PostStartHookError":         snapshot.ConfigTrouble,
 }
 
 // trouble says why a pod that is not Ready needs help. It returns NoTrouble if the pod may only
 // need more time. The text says in both cases what the pod waits for.
-func trouble(pod *corev1.Pod) (guard.Trouble, string) {
+func trouble(pod *corev1.Pod) (snapshot.Trouble, string) {
 	if c := podspec.ConditionOf(pod, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
 		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
-		return guard.Unschedulable, detail(c.Reason + ": " + strings.TrimSuffix(why, ","))
+		return snapshot.Unschedulable, detail(c.Reason + ": " + strings.TrimSuffix(why, ","))
 	}
 	// If the kubelet has evicted or rejected the pod, its containers only show that they were killed.
 	waitsFor := ""
@@ -140,7 +140,7 @@ func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	}
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		kind, text := containerTrouble(s)
-		if kind != guard.NoTrouble {
+		if kind != snapshot.NoTrouble {
 			return kind, detail(text)
 		}
 		waitsFor = cmp.Or(waitsFor, text)
@@ -148,7 +148,7 @@ func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	if waitsFor == "" && pod.Status.Phase != corev1.PodRunning {
 		waitsFor = phaseOf(pod)
 	}
-	return guard.NoTrouble, detail(cmp.Or(waitsFor, whyUnready(pod)))
+	return snapshot.NoTrouble, detail(cmp.Or(waitsFor, whyUnready(pod)))
 }
 
 func phaseOf(pod *corev1.Pod) string {
@@ -179,28 +179,28 @@ const crashesForgottenAfter = 10 * time.Minute
 // containerTrouble returns the trouble of one container. A container that has ended for the
 // first time is not in trouble yet, because Kubernetes restarts it at once, which often
 // helps.
-func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
+func containerTrouble(s corev1.ContainerStatus) (snapshot.Trouble, string) {
 	last := ""
 	if t := s.LastTerminationState.Terminated; t != nil {
 		last = fmt.Sprintf("; last exit code %d (%s)%s", t.ExitCode, t.Reason, wordsOfRuntime(t))
 	}
 	switch {
-	case s.State.Waiting != nil && troubles[s.State.Waiting.Reason] == guard.CrashLoop: // its message only names the pod
-		return guard.CrashLoop, "container " + s.Name + " waits: CrashLoopBackOff" + last
+	case s.State.Waiting != nil && troubles[s.State.Waiting.Reason] == snapshot.CrashLoop: // its message only names the pod
+		return snapshot.CrashLoop, "container " + s.Name + " waits: CrashLoopBackOff" + last
 	case s.State.Waiting != nil:
 		w := s.State.Waiting
 		return troubles[w.Reason], fmt.Sprintf("container %s waits: %s %s%s", s.Name, w.Reason, safetext.Foreign(w.Message), last)
 	case s.State.Terminated != nil && s.State.Terminated.ExitCode != 0:
 		t := s.State.Terminated
-		kind := guard.NoTrouble
+		kind := snapshot.NoTrouble
 		if s.RestartCount > 0 && t.FinishedAt.Sub(t.StartedAt.Time) < crashesForgottenAfter {
-			kind = guard.CrashLoop
+			kind = snapshot.CrashLoop
 		}
 		return kind, fmt.Sprintf("container %s ended with exit code %d (%s)%s", s.Name, t.ExitCode, t.Reason, wordsOfRuntime(t))
 	case s.State.Running != nil && !s.Ready:
-		return guard.NoTrouble, fmt.Sprintf("container %s runs and is not ready%s", s.Name, last)
+		return snapshot.NoTrouble, fmt.Sprintf("container %s runs and is not ready%s", s.Name, last)
 	}
-	return guard.NoTrouble, ""
+	return snapshot.NoTrouble, ""
 }
 
 // wordsOfRuntime says why a container could not be started. The message of any other end can be the container's log,

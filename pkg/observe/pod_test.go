@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Case SS-49 in test/cases.
@@ -30,22 +30,22 @@ func TestTheTroubleOfASidecarIsNotThatOfTheMember(t *testing.T) {
 		sidecarReady  bool
 
 		sidecarFails, firstRun bool
-		trouble                guard.Trouble
+		trouble                snapshot.Trouble
 	}{
-		"the sidecar is unready":     {runs, runs, 0, false, true, true, guard.NoTrouble},
-		"the sidecar crashes":        {runs, waits("CrashLoopBackOff"), 1, false, true, false, guard.CrashLoop},
-		"only etcd is unready":       {runs, runs, 0, true, false, true, guard.NoTrouble},
-		"both crash":                 {waits("CrashLoopBackOff"), waits("CrashLoopBackOff"), 3, false, false, false, guard.CrashLoop},
-		"neither has started":        {waits("PodInitializing"), waits("PodInitializing"), 0, false, false, false, guard.NoTrouble},
-		"etcd ends again at once":    {endedAfter(time.Second), runs, 1, true, false, false, guard.CrashLoop},
-		"etcd ends after a long run": {endedAfter(time.Hour), runs, 1, true, false, false, guard.NoTrouble},
+		"the sidecar is unready":     {runs, runs, 0, false, true, true, snapshot.NoTrouble},
+		"the sidecar crashes":        {runs, waits("CrashLoopBackOff"), 1, false, true, false, snapshot.CrashLoop},
+		"only etcd is unready":       {runs, runs, 0, true, false, true, snapshot.NoTrouble},
+		"both crash":                 {waits("CrashLoopBackOff"), waits("CrashLoopBackOff"), 3, false, false, false, snapshot.CrashLoop},
+		"neither has started":        {waits("PodInitializing"), waits("PodInitializing"), 0, false, false, false, snapshot.NoTrouble},
+		"etcd ends again at once":    {endedAfter(time.Second), runs, 1, true, false, false, snapshot.CrashLoop},
+		"etcd ends after a long run": {endedAfter(time.Hour), runs, 1, true, false, false, snapshot.NoTrouble},
 	} {
-		pod := etcdPod("etcd-1", observetest.OldRevision)
+		pod := etcdPod("etcd-1", fixture.OldRevision)
 		pod.Status.Conditions[0].Status = corev1.ConditionFalse
 		etcd := &pod.Status.ContainerStatuses[0]
 		etcd.State, etcd.RestartCount = c.etcd, c.restarts
 		pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, corev1.ContainerStatus{Name: "backup", State: c.sidecar, Ready: c.sidecarReady})
-		if got := Pod(pod, observetest.SetUID); got.SidecarFails != c.sidecarFails || got.FirstRun != c.firstRun || got.Trouble != c.trouble {
+		if got := Pod(pod, fixture.SetUID); got.SidecarFails != c.sidecarFails || got.FirstRun != c.firstRun || got.Trouble != c.trouble {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

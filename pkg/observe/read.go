@@ -9,9 +9,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +20,7 @@ import (
 // the result, because the objects may be outdated.
 func Read(set *appsv1.StatefulSet, pod func(name string) *corev1.Pod, now time.Time) roll.Observed {
 	s := &Observation{Target: events.Target{Namespace: set.Namespace, Name: set.Name}, Object: set}
-	s.Now, s.Set, s.Limits = now, toSet(set), guard.DefaultLimits()
+	s.Now, s.Set, s.Limits = now, toSet(set), snapshot.DefaultLimits()
 	withoutLog := Observer{Log: slog.New(slog.DiscardHandler)}
 	withoutLog.copyMetadata(s)
 	s.Unauthenticated = s.Status.Unauthenticated // only the function knows this, so take what it wrote last

@@ -16,14 +16,14 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // draftRehearsal takes the most thorough Job that the API server accepts.
-func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observation, wanted roll.Job) error {
+func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observation, wanted rollout.Job) error {
 	facts, err := o.rehearsalFacts(ctx, api, s, wanted.Index)
 	if err != nil || s.Draft.Failure != "" {
 		return err
@@ -55,7 +55,7 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 }
 
 // tryRehearsal notes a failure in the draft, and returns no error, if a policy refuses the Job only for the new template.
-func (s *Observation) tryRehearsal(ctx context.Context, api JobReader, facts rehearsal.Facts, wanted roll.Job) error {
+func (s *Observation) tryRehearsal(ctx context.Context, api JobReader, facts rehearsal.Facts, wanted rollout.Job) error {
 	spec, notChecked := rehearsal.JobSpec(facts)
 	s.Draft.NotChecked = lookup.Map(notChecked, func(text string) string { return safetext.OneLine(text, maxWords) })
 	err := s.tryJob(ctx, api, s.rehearsalJob(spec), wanted)
@@ -87,7 +87,7 @@ func (s *Observation) rehearsalJob(spec batchv1.JobSpec) *batchv1.Job {
 func (o *Observer) rehearsalFacts(ctx context.Context, api JobReader, s *Observation, index int) (rehearsal.Facts, error) {
 	facts := rehearsal.Facts{
 		Set: s.Object, Index: index, Pod: s.PodObjects[index], ConfigMaps: s.configMaps,
-		Running: guard.ParseVersion(s.Member(index).Version), Optional: !s.Settings.IsConfigured("rehearse"),
+		Running: snapshot.ParseVersion(s.Member(index).Version), Optional: !s.Settings.IsConfigured("rehearse"),
 		Earlier: s.trialSoFar(), Patience: s.Limits.HealthTimeout,
 	}
 	if !s.forPerson { // the plugin shows only the notes, and has other permissions
@@ -126,11 +126,11 @@ func (o *Observer) rehearsalFacts(ctx context.Context, api JobReader, s *Observa
 const trialLasts = time.Hour
 
 // trialSoFar is what the next Job builds on.
-func (s *Observation) trialSoFar() roll.Trial {
+func (s *Observation) trialSoFar() rollout.Trial {
 	jobs := s.jobs()
 	hasPassed := jobs.Rehearsal != nil && jobs.Rehearsal.Failure == "" && jobs.Undecided == 0
 	if hasPassed && s.Now.Sub(jobs.Rehearsal.At) >= trialLasts {
-		return roll.Trial{}
+		return rollout.Trial{}
 	}
 	return jobs.Trial
 }
@@ -140,7 +140,7 @@ func (o *Observer) keyReader(ctx context.Context, namespace string) func(kind, n
 	find := o.newObjectCache(o.API).finder(ctx, namespace)
 	return func(kind, name string) ([]string, bool) {
 		object := find(kind, name)
-		return slices.Collect(maps.Keys(object.Data)), object.Exists == guard.Yes
+		return slices.Collect(maps.Keys(object.Data)), object.Exists == snapshot.Yes
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // RepairRights is an API that can say more about its permissions. Without it, etcdroll never sets the current revision.
@@ -31,8 +31,8 @@ func (o *Observer) askRights(ctx context.Context, s *Observation, index int) err
 	if s.MayDelete, err = allowed(may, err); err != nil {
 		return fmt.Errorf("ask for the permission to delete pods in %s: %w", namespace, err)
 	}
-	s.MaySetRevision = guard.No
-	if !knowsMore || s.Set.Strategy != guard.RollingUpdate {
+	s.MaySetRevision = snapshot.No
+	if !knowsMore || s.Set.Strategy != snapshot.RollingUpdate {
 		return nil
 	}
 	if s.MaySetRevision, err = allowed(rights.MayPatchStatus(ctx, namespace, s.Target.Name)); err != nil {
@@ -41,12 +41,12 @@ func (o *Observer) askRights(ctx context.Context, s *Observation, index int) err
 	return nil
 }
 
-func allowed(may bool, err error) (guard.Answer, error) {
+func allowed(may bool, err error) (snapshot.Answer, error) {
 	switch {
 	case err != nil && !apierrors.IsForbidden(err):
-		return guard.Unknown, err
+		return snapshot.Unknown, err
 	case may && err == nil:
-		return guard.Yes, nil
+		return snapshot.Yes, nil
 	}
-	return guard.No, nil
+	return snapshot.No, nil
 }

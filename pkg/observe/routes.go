@@ -5,17 +5,17 @@ import (
 	"context"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // route says how to talk to one member.
 type route struct {
 	settings    settings.Settings
 	credentials credentials.Credentials
-	problem     *roll.ConfigProblem // why the pod's own credentials cannot be used
-	unusable    bool                // nor can those of the template, so the member is not asked
+	problem     *rollout.ConfigProblem // why the pod's own credentials cannot be used
+	unusable    bool                   // nor can those of the template, so the member is not asked
 }
 
 func (s *Observation) routeOfTemplate(ctx context.Context, objects credentials.API) (route, error) {

@@ -20,11 +20,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -75,7 +75,7 @@ func newPasswordCluster(recorder *loginRecorder) *fakeCluster {
 	cluster := newFakeCluster(1).withNewTemplate()
 	cluster.listenOnlyOn(fmt.Sprintf("http://$(POD_IP):%d", recorder.port))
 	cluster.Pods["etcd-0"].Status.PodIP = "127.0.0.1"
-	cluster.Secrets["etcd-auth"] = observetest.OwnSecret(map[string][]byte{"username": []byte(secretUser), "password": []byte(secretPassword)})
+	cluster.Secrets["etcd-auth"] = fixture.OwnSecret(map[string][]byte{"username": []byte(secretUser), "password": []byte(secretPassword)})
 	cluster.configure("auth: {secretName: etcd-auth}\n")
 	return cluster
 }
@@ -96,7 +96,7 @@ func (c *fakeCluster) podsRunTheTemplate() {
 
 // configure writes config.yaml.
 func (c *fakeCluster) configure(text string) {
-	c.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	c.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	c.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: text}}
 }
 
@@ -115,7 +115,7 @@ func (recorder *loginRecorder) loginsOf(t *testing.T, cluster *fakeCluster) (fun
 	t.Helper()
 	cluster.podsRunTheTemplate()
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(l guard.Limits) members.API { return probe.New(l) }
+	o.NewEtcdAPI = func(l snapshot.Limits) members.API { return probe.New(l) }
 	if _, _, err := o.Decide(t.Context(), target, roll.Intent{}); err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo(t *testing.T) {
 	}
 	annotated := func(value string) func(*fakeCluster) {
 		return func(cluster *fakeCluster) {
-			cluster.Secrets["etcd-auth"].Annotations[events.AnnotationStatefulSet] = value
+			cluster.Secrets["etcd-auth"].Annotations[keys.AnnotationStatefulSet] = value
 		}
 	}
 	volume := func(v corev1.VolumeSource) func(*fakeCluster) {
@@ -301,7 +301,7 @@ func TestAPodThatHasEndedIsNeverContacted(t *testing.T) {
 func TestUserNameAndPasswordAreInNoMessageAndNoLog(t *testing.T) {
 	cluster, log := newPasswordCluster(startLoginRecorder(t)), bytes.Buffer{}
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(l guard.Limits) members.API { return probe.New(l) }
+	o.NewEtcdAPI = func(l snapshot.Limits) members.API { return probe.New(l) }
 	o.Log = slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s, d, err := o.Decide(t.Context(), target, roll.Intent{})
 	if err != nil {

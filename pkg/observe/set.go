@@ -7,19 +7,19 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // toSet returns the fields of the StatefulSet that decisions need. It ignores the counters of
 // ready and updated pods in the status, because they are often outdated and count terminating
 // pods.
-func toSet(set *appsv1.StatefulSet) guard.Set {
+func toSet(set *appsv1.StatefulSet) snapshot.Set {
 	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateStatefulSetStrategy{})
-	return guard.Set{
+	return snapshot.Set{
 		Namespace: set.Namespace, Name: set.Name, UID: string(set.UID),
-		Managed:            events.IsManaged(set.Labels),
+		Managed:            keys.IsManaged(set.Labels),
 		Deleting:           set.DeletionTimestamp != nil,
 		Generation:         set.Generation,
 		ObservedGeneration: set.Status.ObservedGeneration,
@@ -37,17 +37,17 @@ func toSet(set *appsv1.StatefulSet) guard.Set {
 }
 
 // strategies says how Kubernetes updates the pods. Any other value gives StrategyUnknown.
-var strategies = map[appsv1.StatefulSetUpdateStrategyType]guard.Strategy{
-	"": guard.RollingUpdate,
-	appsv1.RollingUpdateStatefulSetStrategyType: guard.RollingUpdate,
-	appsv1.OnDeleteStatefulSetStrategyType:      guard.OnDelete,
+var strategies = map[appsv1.StatefulSetUpdateStrategyType]snapshot.Strategy{
+	"": snapshot.RollingUpdate,
+	appsv1.RollingUpdateStatefulSetStrategyType: snapshot.RollingUpdate,
+	appsv1.OnDeleteStatefulSetStrategyType:      snapshot.OnDelete,
 }
 
 // managements says whether Kubernetes starts and stops the pods one by one. Any other value gives ManagementUnknown.
-var managements = map[appsv1.PodManagementPolicyType]guard.Management{
-	"":                               guard.OrderedReady,
-	appsv1.OrderedReadyPodManagement: guard.OrderedReady,
-	appsv1.ParallelPodManagement:     guard.Parallel,
+var managements = map[appsv1.PodManagementPolicyType]snapshot.Management{
+	"":                               snapshot.OrderedReady,
+	appsv1.OrderedReadyPodManagement: snapshot.OrderedReady,
+	appsv1.ParallelPodManagement:     snapshot.Parallel,
 }
 
 // maxUnavailable returns rollingUpdate.maxUnavailable as a number of pods, as the StatefulSet

@@ -10,9 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -22,7 +22,7 @@ func TestMissingFieldsOfAStatefulSetHaveTheDefaultsOfKubernetes(t *testing.T) {
 	set.Spec.PodManagementPolicy = ""
 	set.Spec.Replicas = nil
 	got := toSet(set)
-	if got.Strategy != guard.RollingUpdate || got.Management != guard.OrderedReady || got.Replicas != 1 || got.Partition != 0 || got.MaxUnavailable != 1 {
+	if got.Strategy != snapshot.RollingUpdate || got.Management != snapshot.OrderedReady || got.Replicas != 1 || got.Partition != 0 || got.MaxUnavailable != 1 {
 		t.Errorf("got %+v", got)
 	}
 	if !got.Unlocked() {
@@ -35,7 +35,7 @@ func TestUnknownStrategyAndPolicyStayUnknown(t *testing.T) {
 	set.Spec.UpdateStrategy.Type = "Sideways"
 	set.Spec.PodManagementPolicy = "Chaotic"
 	got := toSet(set)
-	if got.Strategy != guard.StrategyUnknown || got.Management != guard.ManagementUnknown {
+	if got.Strategy != snapshot.StrategyUnknown || got.Management != snapshot.ManagementUnknown {
 		t.Errorf("got %v, %v", got.Strategy, got.Management)
 	}
 }
@@ -84,13 +84,13 @@ func TestAnEmptyStatusIsNotCurrent(t *testing.T) {
 
 // Case SS-23 in test/cases.
 func TestTerminatingPodIsNotUsableThoughStillReady(t *testing.T) {
-	pod := etcdPod("etcd-1", observetest.OldRevision)
-	if !Pod(pod, observetest.SetUID).Usable() {
+	pod := etcdPod("etcd-1", fixture.OldRevision)
+	if !Pod(pod, fixture.SetUID).Usable() {
 		t.Fatal("the pod is not usable to begin with")
 	}
 	now := metav1.NewTime(noon)
 	pod.DeletionTimestamp = &now
-	if got := Pod(pod, observetest.SetUID); got.Usable() || !got.Terminating {
+	if got := Pod(pod, fixture.SetUID); got.Usable() || !got.Terminating {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -98,9 +98,9 @@ func TestTerminatingPodIsNotUsableThoughStillReady(t *testing.T) {
 // Here, a webhook has changed the image, so the pod differs from its template.
 // Case SS-31 in test/cases.
 func TestRevisionComesFromTheLabelAndNeverFromTheImage(t *testing.T) {
-	pod := etcdPod("etcd-1", observetest.NewRevision)
+	pod := etcdPod("etcd-1", fixture.NewRevision)
 	pod.Spec.Containers[0].Image = "mirror.example/etcd@sha256:0123"
-	if got := Pod(pod, observetest.SetUID).Revision; got != observetest.NewRevision {
+	if got := Pod(pod, fixture.SetUID).Revision; got != fixture.NewRevision {
 		t.Errorf("got %q", got)
 	}
 }
@@ -112,27 +112,27 @@ func TestAPodIsOwnedOnlyIfItsControllerHasTheUIDOfTheSet(t *testing.T) {
 		"another kind":             func(p *corev1.Pod) { p.OwnerReferences[0].Kind = "ReplicaSet" },
 		"no owner":                 func(p *corev1.Pod) { p.OwnerReferences = nil },
 	} {
-		pod := etcdPod("etcd-1", observetest.OldRevision)
+		pod := etcdPod("etcd-1", fixture.OldRevision)
 		change(pod)
-		if Pod(pod, observetest.SetUID).Owned {
+		if Pod(pod, fixture.SetUID).Owned {
 			t.Errorf("%s: counts as owned", name)
 		}
 	}
-	if Pod(etcdPod("etcd-1", observetest.OldRevision), "").Owned {
+	if Pod(etcdPod("etcd-1", fixture.OldRevision), "").Owned {
 		t.Error("a set without UID owns a pod")
 	}
 }
 
 // Without the condition, the pod has not been Ready since its creation.
 func TestReadyNeedsThePhaseRunningAndTheCondition(t *testing.T) {
-	pod := etcdPod("etcd-1", observetest.OldRevision)
+	pod := etcdPod("etcd-1", fixture.OldRevision)
 	pod.Status.Phase = corev1.PodFailed
-	if Pod(pod, observetest.SetUID).Ready {
+	if Pod(pod, fixture.SetUID).Ready {
 		t.Error("a failed pod is Ready")
 	}
-	pod = etcdPod("etcd-1", observetest.OldRevision)
+	pod = etcdPod("etcd-1", fixture.OldRevision)
 	pod.Status.Conditions = nil
-	got := Pod(pod, observetest.SetUID)
+	got := Pod(pod, fixture.SetUID)
 	if got.Ready || !got.ReadyChanged.Equal(pod.CreationTimestamp.Time) {
 		t.Errorf("without a condition: %+v", got)
 	}
@@ -140,9 +140,9 @@ func TestReadyNeedsThePhaseRunningAndTheCondition(t *testing.T) {
 
 // The pod itself has been Ready for longer.
 func TestAPodIsUpSinceTheLastStartOfItsContainer(t *testing.T) {
-	pod, restarted := etcdPod("etcd-1", observetest.OldRevision), noon.Add(-time.Second)
+	pod, restarted := etcdPod("etcd-1", fixture.OldRevision), noon.Add(-time.Second)
 	pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(restarted)
-	if up := Pod(pod, observetest.SetUID).UpSince(); !up.Equal(restarted) {
+	if up := Pod(pod, fixture.SetUID).UpSince(); !up.Equal(restarted) {
 		t.Errorf("up since %v", up)
 	}
 }
@@ -165,37 +165,37 @@ func TestTroubleOfAPodHasTheMessageOfKubernetes(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*corev1.Pod)
-		want   guard.Trouble
+		want   snapshot.Trouble
 	}{
-		"crash loop":   {waiting("CrashLoopBackOff", "back-off 40s"), guard.CrashLoop},
-		"image":        {waiting("ImagePullBackOff", "no such tag"), guard.ImageTrouble},
-		"config":       {waiting("CreateContainerConfigError", "secret missing"), guard.ConfigTrouble},
-		"just created": {waiting("ContainerCreating", ""), guard.NoTrouble},
-		"first exit":   {ended(0), guard.NoTrouble},
-		"second exit":  {ended(1), guard.CrashLoop},
+		"crash loop":   {waiting("CrashLoopBackOff", "back-off 40s"), snapshot.CrashLoop},
+		"image":        {waiting("ImagePullBackOff", "no such tag"), snapshot.ImageTrouble},
+		"config":       {waiting("CreateContainerConfigError", "secret missing"), snapshot.ConfigTrouble},
+		"just created": {waiting("ContainerCreating", ""), snapshot.NoTrouble},
+		"first exit":   {ended(0), snapshot.NoTrouble},
+		"second exit":  {ended(1), snapshot.CrashLoop},
 		"unschedulable": {func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodPending
 			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "0/3 nodes:\nvolume node affinity"})
-		}, guard.Unschedulable},
+		}, snapshot.Unschedulable},
 		"evicted": {func(p *corev1.Pod) {
 			p.Status.Phase, p.Status.Reason = corev1.PodFailed, "Evicted"
 			p.Status.ContainerStatuses = nil
-		}, guard.NoTrouble},
+		}, snapshot.NoTrouble},
 	} {
-		pod := etcdPod("etcd-1", observetest.OldRevision)
+		pod := etcdPod("etcd-1", fixture.OldRevision)
 		pod.Status.Conditions[0].Status = corev1.ConditionFalse
 		c.change(pod)
-		if got := Pod(pod, observetest.SetUID); got.Trouble != c.want || !golden.Matches(t, name, got.Detail) || strings.Contains(got.Detail, "\n") {
+		if got := Pod(pod, fixture.SetUID); got.Trouble != c.want || !golden.Matches(t, name, got.Detail) || strings.Contains(got.Detail, "\n") {
 			t.Errorf("%s: trouble %v, %q", name, got.Trouble, got.Detail)
 		}
 	}
 }
 
 func TestTroubleOfAnInitContainerIsTroubleOfThePod(t *testing.T) {
-	pod := etcdPod("etcd-1", observetest.OldRevision)
+	pod := etcdPod("etcd-1", fixture.OldRevision)
 	pod.Status.Conditions[0].Status = corev1.ConditionFalse
 	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "setup", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull"}}}}
-	if got := Pod(pod, observetest.SetUID); got.Trouble != guard.ImageTrouble || !strings.Contains(got.Detail, "setup") {
+	if got := Pod(pod, fixture.SetUID); got.Trouble != snapshot.ImageTrouble || !strings.Contains(got.Detail, "setup") {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -203,7 +203,7 @@ func TestTroubleOfAnInitContainerIsTroubleOfThePod(t *testing.T) {
 func TestOnlyTheLabelValueTrueMakesASetManaged(t *testing.T) {
 	for value, want := range map[string]bool{"true": true, "True": false, "yes": false, "": false} {
 		set := etcdSet(3)
-		set.Labels[events.LabelManaged] = value
+		set.Labels[keys.LabelManaged] = value
 		if got := toSet(set).Managed; got != want {
 			t.Errorf("label %q: managed %t", value, got)
 		}

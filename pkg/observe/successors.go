@@ -9,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/internal/template/successor"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -34,7 +35,7 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 			c.Reported, c.RehearsedUser = s.Record.Findings, s.Record.Jobs.Trial.User
 		}
 	}
-	if !slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Exists }) {
+	if !slices.ContainsFunc(s.Pods, func(p snapshot.Pod) bool { return p.Exists }) {
 		s.Successors = c.CompareNewMembers()
 		if o.Assumed != nil {
 			c.CheckFirstStart(s.Successors)
@@ -51,8 +52,8 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 	if c.CountsSnapshots() {
 		s.addMetrics(ctx)
 	}
-	s.Successors, s.Starts, s.OldEntries = make([]guard.Successor, len(s.Pods)), c.Starts(), c.Exposed()
-	allServe := guard.JudgeGate(guard.LinearizableRead, c.Snapshot, guard.HealthOnly).Passed
+	s.Successors, s.Starts, s.OldEntries = make([]snapshot.Successor, len(s.Pods)), c.Starts(), c.Exposed()
+	allServe := guard.JudgeGate(guard.LinearizableRead, c.Snapshot, snapshot.HealthOnly).Passed
 	for i, pod := range s.Pods {
 		isEvicted := pod.UID == s.Intent.PodUID || s.Record.Eviction != nil && pod.UID == s.Record.Eviction.PodUID
 		if isEvicted && c.Running[i] != nil && !s.RecreatesWithNewTemplate() {

@@ -1,6 +1,10 @@
 package roll
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
+)
 
 // TrialResult says what is known about the start of etcd on the new template, which a rehearsal tries.
 type TrialResult string
@@ -24,7 +28,7 @@ type Acceptance struct {
 
 	// OnlyWaitsFor names the window, the hold or the approval that is all that is left: the gates have passed, and the
 	// trial has passed or will not run. Otherwise it is empty, also under a pause and while members are being replaced.
-	OnlyWaitsFor Reason
+	OnlyWaitsFor rollout.Reason
 }
 
 // Acceptance reads only the StatefulSet's status and annotations. What these say about another template does not count.
@@ -34,22 +38,22 @@ func (o Observed) Acceptance() Acceptance {
 		return Acceptance{Trial: TrialPending}
 	}
 	a := Acceptance{GatesPassed: o.Record.GatesPassed}
-	a.Trial, a.WhyNoTrial = o.Record.Jobs.trialResult()
+	a.Trial, a.WhyNoTrial = trialResultOf(o.Record.Jobs)
 	nothingObjects := a.GatesPassed && (a.Trial == TrialPassed || a.Trial == TrialNotRun)
-	isHeld := o.Status.Phase == PhasePending || o.Status.Reason == ReasonNotApproved
+	isHeld := o.Status.Phase == rollout.PhasePending || o.Status.Reason == rollout.ReasonNotApproved
 	if nothingObjects && isHeld && !o.Paused {
 		a.OnlyWaitsFor = o.Status.Reason
 	}
 	return a
 }
 
-// trialResult sums up the early trial and the rehearsals. whyNone is set for TrialNotRun.
-func (j Jobs) trialResult() (_ TrialResult, whyNone string) {
+// trialResultOf sums up the early trial and the rehearsals. whyNone is set for TrialNotRun.
+func trialResultOf(j rollout.Jobs) (_ TrialResult, whyNone string) {
 	whyNone = cmp.Or(j.Untried, j.Trial.LeftOut)
 	switch {
-	case j.Untried == "" && j.objects():
+	case j.Untried == "" && j.Objects():
 		return TrialFailed, ""
-	case j.earlyTrial() == earlyRuns:
+	case earlyTrialOf(j) == earlyRuns:
 		return TrialPending, ""
 	case whyNone != "":
 		return TrialNotRun, whyNone

@@ -3,12 +3,15 @@ package roll
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Advice says what to do about the reason, with the names that the record has.
-func (o Observed) Advice(r Reason) guard.Advice {
-	subject := guard.Subject{Set: o.Set, Other: o.Record.Hold.WaitsFor}
+func (o Observed) Advice(r rollout.Reason) advice.Advice {
+	subject := advice.Subject{Set: o.Set, Other: o.Record.Hold.WaitsFor}
 	pod := noPod
 	if about := o.Record.About; len(about) > 0 {
 		pod = about[0]
@@ -19,36 +22,33 @@ func (o Observed) Advice(r Reason) guard.Advice {
 		subject.Pod, subject.Node = o.Set.PodName(pod), o.Pod(pod).Node
 	}
 	if gates := o.Record.BlockedBy; len(gates) > 0 {
-		subject.Gate = guard.Gate(gates[0])
+		subject.Gate = snapshot.Gate(gates[0])
 	}
 	if r == o.Status.Reason && o.CauseGone() {
-		return guard.Say("The cause is gone.").Run("To resume the rollout", resume).For(subject)
+		return advice.Say("The cause is gone.").Run("To resume the rollout", resume).For(subject)
 	}
 	return o.adviceFor(r).For(subject)
 }
 
 // adviceFor replaces the general advice where more is known than the reason.
-func (o Observed) adviceFor(r Reason) guard.Advice {
+func (o Observed) adviceFor(r rollout.Reason) advice.Advice {
 	jobs := o.Record.Jobs
 	switch {
-	case r.isPartOfARestart() && r == o.Status.Reason && o.Status.Phase == PhaseRolling:
-		return guard.Say(nothing)
-	case r == ReasonRehearsalFailed && jobs.objects() && !jobs.rehearsalRefused():
-		return guard.Say("Give the pod of the rehearsal what it lacks, such as a node. etcdroll retries by itself. "+revertIfAtFault+
+	case r.IsPartOfARestart() && r == o.Status.Reason && o.Status.Phase == rollout.PhaseRolling:
+		return advice.Say(nothing)
+	case r == rollout.ReasonRehearsalFailed && jobs.Objects() && !jobs.RehearsalRefused():
+		return advice.Say("Give the pod of the rehearsal what it lacks, such as a node. etcdroll retries by itself. "+revertIfAtFault+
 			" To go on without a rehearsal, override the gate Rehearsal.").Run("To retry at once", resume)
-	case r == ReasonOtherPodBroken && o.Record.countOf(aim{writesRevision, o.Set.UpdateRevision}).IsLoop():
-		return o.revisionLoop(o.Record.lastWrite(writesRevision)).Advice
+	case r == rollout.ReasonOtherPodBroken && o.Record.CountOf(rollout.Aim{rollout.WritesRevision, o.Set.UpdateRevision}).IsLoop():
+		return o.revisionLoop(o.Record.LastWrite(rollout.WritesRevision)).Advice
 	}
 	return Explain(r).Advice
 }
 
-// isPartOfARestart says that the reason is no fault before the deadline of the step.
-func (r Reason) isPartOfARestart() bool { return r == ReasonNotReady || r == ReasonNotHealthy }
-
 // Advice says what to do about the decision, which was made from o.
-func (d Decision) Advice(o Observed) guard.Advice {
-	if d.Outcome == Waiting && d.Reason.isPartOfARestart() && !o.Halted() {
-		return guard.Say(nothing)
+func (d Decision) Advice(o Observed) advice.Advice {
+	if d.Outcome == Waiting && d.Reason.IsPartOfARestart() && !o.Halted() {
+		return advice.Say(nothing)
 	}
 	if d.Write != nil {
 		o.Record, o.Status.Phase = d.Write.Record, d.Write.Status.Phase
@@ -57,8 +57,8 @@ func (d Decision) Advice(o Observed) guard.Advice {
 }
 
 // about lists the pods that a block or a halt names. The first is the one for the command in the advice.
-func (v *view) about(r Reason, index int, verdict guard.Verdict) (pods []int) {
-	if r == ReasonMemberUnreachable { // the gates also name members that only suffer from these
+func (v *view) about(r rollout.Reason, index int, verdict guard.Verdict) (pods []int) {
+	if r == rollout.ReasonMemberUnreachable { // the gates also name members that only suffer from these
 		pods = v.o.podsWhere(v.o.readyButUnreachable)
 	}
 	for _, f := range verdict.Causes() {

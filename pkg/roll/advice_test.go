@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestNoAdvicePointsToAnotherText(t *testing.T) {
@@ -28,14 +30,14 @@ func TestAStartingPodGetsAdviceOnlyAfterItsDeadline(t *testing.T) {
 func TestARehearsalWithoutANodeDoesNotOrderANewTemplate(t *testing.T) {
 	o := outdated(3)
 	o.Record.Jobs.NoNode = true
-	if advice := o.Advice(ReasonRehearsalFailed); strings.Contains(advice.Text, "Correct the template") {
+	if advice := o.Advice(rollout.ReasonRehearsalFailed); strings.Contains(advice.Text, "Correct the template") {
 		t.Error(advice)
 	}
 }
 
 func TestTheStatusShowsTheCooldownAndItsEndOnce(t *testing.T) {
 	o := afterStep(onePodReplaced(), later(5*time.Second))
-	if o.Status.Reason != ReasonCoolingDown || !strings.Contains(o.Status.Message, "12:00:30") || Next(o).Write != nil {
+	if o.Status.Reason != rollout.ReasonCoolingDown || !strings.Contains(o.Status.Message, "12:00:30") || Next(o).Write != nil {
 		t.Errorf("status %+v, then %s", o.Status, Next(o))
 	}
 }

@@ -5,44 +5,45 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func arrived(changes ...func(*Observed)) Observed {
 	return with(with(outdated(3), func(o *Observed) { o.OverrideDigest = "none" }), changes...)
 }
 
-func conflict(code guard.Code) func(*Observed) {
+func conflict(code snapshot.Code) func(*Observed) {
 	return func(o *Observed) {
-		one := guard.Successor{Conflicts: []guard.Conflict{{Code: code, What: "the mistake"}}}
-		o.Successors = []guard.Successor{one, one, one}
+		one := snapshot.Successor{Conflicts: []snapshot.Conflict{{Code: code, What: "the mistake"}}}
+		o.Successors = []snapshot.Successor{one, one, one}
 	}
 }
 
 func corrected(o *Observed) { o.Successors, o.Set.UpdateRevision = nil, "etcd-corrected" }
 
 // everyWait has each wait, with the phase in which it shows an objection.
-var everyWait = map[Reason]struct {
+var everyWait = map[rollout.Reason]struct {
 	begins func(*Observed)
-	phase  Phase
+	phase  rollout.Phase
 }{
-	ReasonWaitingForWindow: {windowClosed, PhaseBlocked},
-	ReasonWaitingForWave:   {triggerSays(Hold{WaitsFor: "staging/etcd"}), PhaseBlocked},
-	ReasonWaitingForTurn:   {triggerSays(Hold{WaitsFor: "staging/etcd", MaxRolling: 1}), PhaseBlocked},
-	ReasonLastMemberHeld:   {func(o *Observed) { updated(1, 2)(o); o.Schedule.LastMember.Approval = true }, PhaseBlocked},
-	ReasonPaused:           {func(o *Observed) { o.Paused = true }, PhasePaused},
-	ReasonNotApproved:      {triggerSays(Hold{RequireApproval: true}), PhasePaused},
+	rollout.ReasonWaitingForWindow: {windowClosed, rollout.PhaseBlocked},
+	rollout.ReasonWaitingForWave:   {triggerSays(rollout.Hold{WaitsFor: "staging/etcd"}), rollout.PhaseBlocked},
+	rollout.ReasonWaitingForTurn:   {triggerSays(rollout.Hold{WaitsFor: "staging/etcd", MaxRolling: 1}), rollout.PhaseBlocked},
+	rollout.ReasonLastMemberHeld:   {func(o *Observed) { updated(1, 2)(o); o.Schedule.LastMember.Approval = true }, rollout.PhaseBlocked},
+	rollout.ReasonPaused:           {func(o *Observed) { o.Paused = true }, rollout.PhasePaused},
+	rollout.ReasonNotApproved:      {triggerSays(rollout.Hold{RequireApproval: true}), rollout.PhasePaused},
 }
 
 func triggerRests(o Observed) bool {
-	o.Schedule, o.Job = Schedule{}, nil
+	o.Schedule, o.Job = rollout.Schedule{}, nil
 	return Next(seenByTrigger(o)).NothingToDo()
 }
 
 // Case SS-40 in test/cases.
 func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
 	for reason, c := range everyWait {
-		start := arrived(c.begins, conflict(guard.CodeFlagsInvalid))
+		start := arrived(c.begins, conflict(snapshot.CodeFlagsInvalid))
 		if d := Next(with(start, notProbed)); d.Needs != Members {
 			t.Errorf("%s: nobody asks the members: %s", reason, d)
 		}
@@ -65,7 +66,7 @@ func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
 			t.Errorf("%s, without the mistake: %+v", reason, o.Status)
 		}
 		a := o.Acceptance()
-		if !a.GatesPassed || a.WhyNoTrial != "rehearsals are off" || (a.OnlyWaitsFor == reason) == (reason == ReasonPaused) {
+		if !a.GatesPassed || a.WhyNoTrial != "rehearsals are off" || (a.OnlyWaitsFor == reason) == (reason == rollout.ReasonPaused) {
 			t.Errorf("%s, without the mistake: %+v", reason, a)
 		}
 		if a := with(o, newTemplate("next")).Acceptance(); a != (Acceptance{Trial: TrialPending}) {
@@ -89,12 +90,12 @@ func untilTheTriggerRests(t *testing.T, o Observed) Observed {
 
 func TestTheJobOfTheTemplateBeforeHidesNoVerdict(t *testing.T) {
 	jobIsLeft := func(o *Observed) {
-		o.Record.Jobs.Current = &Job{Kind: JobRehearsal, Name: "last", Target: o.Record.Target, Seen: true, Over: true}
+		o.Record.Jobs.Current = &rollout.Job{Kind: rollout.JobRehearsal, Name: "last", Target: o.Record.Target, Seen: true, Over: true}
 		jobIs(JobAbsent, "")(o)
 	}
-	mistake := conflict(guard.CodeFlagsInvalid)
+	mistake := conflict(snapshot.CodeFlagsInvalid)
 	for reason, c := range everyWait {
-		if reason == ReasonLastMemberHeld { // a new template begins with the other members
+		if reason == rollout.ReasonLastMemberHeld { // a new template begins with the other members
 			continue
 		}
 		o := untilTheTriggerRests(t, afterStep(arrived(c.begins), jobIsLeft, newTemplate("next"), mistake))
@@ -110,11 +111,11 @@ func TestTheJobOfTheTemplateBeforeHidesNoVerdict(t *testing.T) {
 
 func TestAnObjectionThatMayEndIsLookedAtAgain(t *testing.T) {
 	for reason, c := range everyWait {
-		o := afterStep(arrived(c.begins, conflict(guard.CodeObjectMissing)))
+		o := afterStep(arrived(c.begins, conflict(snapshot.CodeObjectMissing)))
 		if o.Status.Phase != c.phase || o.Record.Refused != "" || triggerRests(o) {
 			t.Errorf("%s: %+v, refused: %q", reason, o.Status, o.Record.Refused)
 		}
-		if c.phase == PhasePaused && !triggerRests(with(o, later(time.Hour))) {
+		if c.phase == rollout.PhasePaused && !triggerRests(with(o, later(time.Hour))) {
 			t.Errorf("%s: the members are polled for ever", reason)
 		}
 	}
@@ -126,7 +127,7 @@ func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
 	for name, o := range map[string]Observed{
 		"down before a window":   arrived(windowClosed, down(1)),
 		"silent before a window": arrived(windowClosed, silent(1)),
-		"down under a pause":     arrived(everyWait[ReasonPaused].begins, down(1)),
+		"down under a pause":     arrived(everyWait[rollout.ReasonPaused].begins, down(1)),
 		"in its cool-down":       arrived(func(o *Observed) { o.Pods[1].ReadyChanged = o.Now }),
 		"starting":               starting,
 		"being evicted":          evicting,
@@ -134,7 +135,7 @@ func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
 		if o := afterStep(o); o.Record.Refused != "" {
 			t.Errorf("%s, a harmless template: %+v", name, o.Status)
 		}
-		if o = afterStep(with(o, conflict(guard.CodeDataMoves))); o.Record.Refused == "" || !strings.Contains(o.Status.Message, "the mistake") {
+		if o = afterStep(with(o, conflict(snapshot.CodeDataMoves))); o.Record.Refused == "" || !strings.Contains(o.Status.Message, "the mistake") {
 			t.Errorf("%s: %+v", name, o.Status)
 		}
 	}
@@ -142,7 +143,7 @@ func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
 
 // Case SS-40 in test/cases.
 func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
-	o := with(onePodReplaced(), later(time.Hour), windowClosed, conflict(guard.CodeQuotaTooSmall))
+	o := with(onePodReplaced(), later(time.Hour), windowClosed, conflict(snapshot.CodeQuotaTooSmall))
 	o.OverrideDigest = "none"
 	if o = afterStep(o); o.Running() || !o.Scheduled() {
 		t.Fatalf("it takes a place of the limit, or nobody wakes it: %+v", o.Status)
@@ -151,7 +152,7 @@ func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 		t.Error("the trigger sleeps through the window")
 	}
 	// The trigger gives no hold to a rollout that waits for its window, so this event says nothing about the limit.
-	if d := Next(with(o, windowOpen, func(o *Observed) { o.Successors = nil })); d.Step != StepNote {
+	if d := Next(with(o, windowOpen, func(o *Observed) { o.Successors = nil })); d.Step != rollout.StepNote {
 		t.Errorf("%s", d)
 	}
 }
@@ -160,7 +161,7 @@ func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
 	start := arrived(windowClosed, rehearse, hookBefore)
 	o := jobSeen(start)
-	if job := o.Record.Jobs.Current; !job.Early || job.Kind != JobRehearsal || o.Status.Reason != ReasonWaitingForWindow {
+	if job := o.Record.Jobs.Current; !job.Early || job.Kind != rollout.JobRehearsal || o.Status.Reason != rollout.ReasonWaitingForWindow {
 		t.Fatalf("%+v: %+v", job, o.Status)
 	}
 	if a := o.Acceptance(); a.Trial != TrialPending || a.OnlyWaitsFor != "" || o.Running() || triggerRests(o) {
@@ -173,7 +174,7 @@ func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
 		t.Errorf("the window opens: %s", d)
 	}
 	o = jobEnded(start, JobPassed)
-	want := Acceptance{GatesPassed: true, Trial: TrialPassed, OnlyWaitsFor: ReasonWaitingForWindow}
+	want := Acceptance{GatesPassed: true, Trial: TrialPassed, OnlyWaitsFor: rollout.ReasonWaitingForWindow}
 	if d := admitted(o); !d.NothingToDo() || !triggerRests(o) || o.Acceptance() != want {
 		t.Errorf("after the trial: %s; %+v", d, o.Acceptance())
 	}
@@ -181,14 +182,14 @@ func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
 	if o.Running() {
 		t.Error("the trial has given it a place of the limit")
 	}
-	if jobs := announced(o).Record.Jobs; jobs.Current == nil || jobs.Current.Kind != JobRehearsal || jobs.Current.Early {
+	if jobs := announced(o).Record.Jobs; jobs.Current == nil || jobs.Current.Kind != rollout.JobRehearsal || jobs.Current.Early {
 		t.Errorf("in the window: %+v", jobs.Current)
 	}
 }
 
 func TestNoTrialRunsWhileAPersonIsAwaited(t *testing.T) {
-	o := afterStep(arrived(windowClosed, rehearse, triggerSays(Hold{RequireApproval: true})))
-	want := Acceptance{GatesPassed: true, Trial: TrialNotRun, WhyNoTrial: "it waits for its approval", OnlyWaitsFor: ReasonNotApproved}
+	o := afterStep(arrived(windowClosed, rehearse, triggerSays(rollout.Hold{RequireApproval: true})))
+	want := Acceptance{GatesPassed: true, Trial: TrialNotRun, WhyNoTrial: "it waits for its approval", OnlyWaitsFor: rollout.ReasonNotApproved}
 	if got := o.Acceptance(); got != want {
 		t.Errorf("%+v", got)
 	}
@@ -214,20 +215,20 @@ func refusedByItsTrial(o Observed) Observed {
 func TestAFailedTrialBlocksBeforeTheWindow(t *testing.T) {
 	start := arrived(windowClosed, rehearse)
 	o := refusedByItsTrial(start)
-	if o.Status.Reason != ReasonRehearsalFailed || o.Record.Refused == "" || !triggerRests(o) || o.Acceptance().Trial != TrialFailed {
+	if o.Status.Reason != rollout.ReasonRehearsalFailed || o.Record.Refused == "" || !triggerRests(o) || o.Acceptance().Trial != TrialFailed {
 		t.Errorf("a mistake: %+v", o.Status)
 	}
 	if d := admitted(with(o, later(24*time.Hour))); d.Write != nil {
 		t.Errorf("a mistake, a day later: %s", d)
 	}
 	o = afterStep(jobEnded(start, JobFailed))
-	if o.Status.Reason != ReasonRehearsalFailed || o.Record.Refused != "" || triggerRests(o) {
+	if o.Status.Reason != rollout.ReasonRehearsalFailed || o.Record.Refused != "" || triggerRests(o) {
 		t.Errorf("a lack: %+v", o.Status)
 	}
 	if d := admitted(afterStep(with(o, windowOpen))); d.Effect.Kind != CreateJob {
 		t.Errorf("the window opens before the retry: %s", d)
 	}
-	if o = afterStep(jobEnded(with(o, later(10*time.Minute)), JobPassed)); o.Acceptance().OnlyWaitsFor != ReasonWaitingForWindow {
+	if o = afterStep(jobEnded(with(o, later(10*time.Minute)), JobPassed)); o.Acceptance().OnlyWaitsFor != rollout.ReasonWaitingForWindow {
 		t.Errorf("the retry has passed: %+v", o.Status)
 	}
 }
@@ -295,8 +296,8 @@ func TestOneLostAnswerDoesNotRefuseARevertForGood(t *testing.T) {
 	held := afterStep(arrived(minorUpgrade, updated(1, 2), starts(1, "3.7.3"), starts(2, "3.7.3"), ledBy(1),
 		later(time.Hour), func(o *Observed) { o.Schedule.LastMember.Approval = true }))
 	reverted := with(held, newTemplate(oldRev), windowClosed, runs("3.6.16"))
-	evicted := func(o *Observed) { o.Record.Eviction = &Eviction{PodUID: "pod-0", At: o.Now} }
-	crashes := func(o *Observed) { down(0)(o); o.Pods[0].Trouble, o.Now = guard.CrashLoop, o.Now.Add(time.Hour) }
+	evicted := func(o *Observed) { o.Record.Eviction = &rollout.Eviction{PodUID: "pod-0", At: o.Now} }
+	crashes := func(o *Observed) { down(0)(o); o.Pods[0].Trouble, o.Now = snapshot.CrashLoop, o.Now.Add(time.Hour) }
 	hasUpgraded := func(o *Observed) { o.Members[1].StorageFormat = "3.7" }
 	for name, c := range map[string]struct {
 		o       Observed
@@ -304,7 +305,7 @@ func TestOneLostAnswerDoesNotRefuseARevertForGood(t *testing.T) {
 	}{
 		"all answer":                        {reverted, false},
 		"one lost answer":                   {with(reverted, timesOut(0)), false},
-		"under a pause":                     {with(reverted, timesOut(0), everyWait[ReasonPaused].begins), false},
+		"under a pause":                     {with(reverted, timesOut(0), everyWait[rollout.ReasonPaused].begins), false},
 		"its eviction":                      {with(reverted, missing(0), evicted), false},
 		"its repair with another template":  {with(reverted, newTemplate("etcd-3"), windowOpen, crashes), false},
 		"all run the new version":           {with(reverted, starts(0, "3.7.3"), ledBy(1)), true},

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -14,11 +16,6 @@ import (
 //
 // A rollout has no deadline, and stops. But for a drain, and for a pod that it has left without a node, each Ready pod
 // counts as a healthy member. What the function has seen before still counts against them (record_doubt.go).
-
-// Blindness says that the function was blind at its last check. The plugin shows this to people.
-type Blindness struct {
-	Checked time.Time `json:"checked"`
-}
 
 // noteBlindnessEvery keeps Blindness.Checked recent at the cost of few writes.
 const noteBlindnessEvery = 2 * time.Minute
@@ -33,10 +30,10 @@ func (o *Observed) isBlind() bool {
 	}
 	// Before 3.6, etcd tells its Status to anybody, and then rejects the credentials. That says as little as no answer,
 	// unless a Ready pod does not even do that, or the members name different leaders.
-	leader := o.Member(slices.IndexFunc(o.Members, func(m guard.Member) bool { return m.Reached })).Leader
+	leader := o.Member(slices.IndexFunc(o.Members, func(m snapshot.Member) bool { return m.Reached })).Leader
 	differs := func(i int) bool {
 		m := o.Member(i)
-		rejects := m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
+		rejects := m.Problem == snapshot.Unauthenticated || m.Problem == snapshot.PermissionDenied
 		return isReady(i) && (!rejects || m.Reached && m.Leader != leader)
 	}
 	return leader != 0 && !o.hasQuorum() && !o.anyPod(differs)
@@ -55,17 +52,17 @@ func (o *Observed) UsesValidKeys() bool {
 }
 
 func (o *Observed) hasUnusableSettings() bool {
-	return o.ConfigProblem != nil && o.ConfigProblem.Reason == ReasonConfigInvalid
+	return o.ConfigProblem != nil && o.ConfigProblem.Reason == rollout.ReasonConfigInvalid
 }
 
 func (o *Observed) hasShownLife(i int) bool { return o.Member(i).Reached || o.Busy(i) != "" }
 
-func (r *Record) noteBlindness(o *Observed) {
+func noteBlindness(r *rollout.Record, o *Observed) {
 	switch blind := o.isBlind(); {
 	case blind && o.Now.Sub(r.Blind.Checked) >= noteBlindnessEvery:
-		r.Blind = Blindness{Checked: o.Now.UTC().Truncate(time.Second)}
+		r.Blind = rollout.Blindness{Checked: o.Now.UTC().Truncate(time.Second)}
 	case !blind && o.anyPod(o.hasShownLife):
-		r.Blind = Blindness{}
+		r.Blind = rollout.Blindness{}
 	}
 }
 
@@ -75,7 +72,7 @@ func (v *view) blindnessChanged() bool {
 	if !v.o.Probed || !v.o.Set.StatusCurrent() || v.rec.Blind == v.o.Record.Blind {
 		return false
 	}
-	return v.o.Intent.Kind == Evict || v.rec.Blind == Blindness{}
+	return v.o.Intent.Kind == Evict || v.rec.Blind == rollout.Blindness{}
 }
 
 // movesBlindly says that the pod may get the new template although the function is blind. A pod without a node runs no
@@ -86,16 +83,16 @@ func (v *view) movesBlindly(index int) bool { return v.o.isStranded(index) && v.
 //
 // A pod without a readiness probe is Ready before its member has joined, for which a rollout allows HealthTimeout. Nothing
 // else keeps two blind evictions apart, so no override shortens this wait.
-func onTrust(s guard.Snapshot) guard.Snapshot {
-	s.Members = make([]guard.Member, len(s.Pods))
+func onTrust(s snapshot.Snapshot) snapshot.Snapshot {
+	s.Members = make([]snapshot.Member, len(s.Pods))
 	for i, pod := range s.Pods {
 		if pod.Ready {
-			s.Members[i] = guard.Member{Reached: true, Read: guard.Yes}
+			s.Members[i] = snapshot.Member{Reached: true, Read: snapshot.Yes}
 		}
 	}
-	if slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Ready && !p.HasReadinessProbe }) {
+	if slices.ContainsFunc(s.Pods, func(p snapshot.Pod) bool { return p.Ready && !p.HasReadinessProbe }) {
 		s.Limits.Cooldown = max(s.Limits.Cooldown, s.Limits.HealthTimeout)
-		s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o guard.Override) bool { return o.Gate == guard.ReadyLongEnough })
+		s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o snapshot.Override) bool { return o.Gate == guard.ReadyLongEnough })
 	}
 	return s
 }
@@ -108,17 +105,17 @@ var gatesOnTrust = append(guard.ForReplace.Gates(guard.ReadsPods), guard.QuorumR
 func (v *view) withEarlierRefusal(verdict guard.Verdict) guard.Verdict {
 	stored := &v.o.Record
 	wasRefused := v.o.ownsRecord() && stored.Target == v.target() && stored.Refused != ""
-	gate := lookup.Find(templateGates, func(g guard.Gate) bool { return slices.Contains(stored.BlockedBy, string(g)) })
+	gate := lookup.Find(templateGates, func(g snapshot.Gate) bool { return slices.Contains(stored.BlockedBy, string(g)) })
 	if !wasRefused || gate == nil || isFinal(verdict) {
 		return verdict
 	}
-	isAboutTemplate := func(o guard.Override) bool { return slices.Contains(templateGates, o.Gate) }
+	isAboutTemplate := func(o snapshot.Override) bool { return slices.Contains(templateGates, o.Gate) }
 	mayBeOverridden := stored.Refused != v.o.OverrideDigest && slices.ContainsFunc(v.o.Overrides, isAboutTemplate)
 	if mayBeOverridden || !v.o.isBlind() && !v.o.asksNobody() {
 		return verdict
 	}
 	return append(verdict, guard.Finding{
-		Gate: *gate, Code: guard.Code(*gate), Kind: verdict.Get(*gate).Kind, Final: true,
+		Gate: *gate, Code: snapshot.Code(*gate), Kind: verdict.Get(*gate).Kind, Final: true,
 		Measured: "the new template was refused when the members last answered", Threshold: "another template",
 	})
 }
@@ -130,7 +127,7 @@ func (v *view) withUnseenUpgrade(verdict guard.Verdict) guard.Verdict {
 		return verdict
 	}
 	return append(verdict, guard.Finding{
-		Gate: guard.UpgradeSupported, Code: guard.Code(guard.UpgradeSupported), Threshold: "the answers of the members",
+		Gate: guard.UpgradeSupported, Code: snapshot.Code(guard.UpgradeSupported), Threshold: "the answers of the members",
 		Measured: "the new template may have a minor version of etcd that no pod runs yet, and the function can ask no member",
 	})
 }
@@ -141,7 +138,7 @@ func (v *view) bringsNewMinor() bool {
 	}
 	target, seen := v.o.TargetVersion(), v.rec.OldVersion
 	differsFromSeen := target.Known() && seen != "" && target.MajorMinor() != seen
-	keepsMinor := func(s guard.Successor) bool { return !s.MayChangeMinor }
+	keepsMinor := func(s snapshot.Successor) bool { return !s.MayChangeMinor }
 	imagesDiffer := len(v.o.Successors) > 0 && !slices.ContainsFunc(v.o.Successors, keepsMinor)
 	return differsFromSeen || imagesDiffer
 }
@@ -150,7 +147,7 @@ func (v *view) bringsNewMinor() bool {
 // neither a member that hangs in a Ready pod, nor that its peers would turn a new connection away.
 func (v *view) doubtBesideBlindness() string {
 	switch problem := v.o.ConfigProblem; {
-	case v.o.Halted() && v.o.Status.Reason == ReasonNotHealthy:
+	case v.o.Halted() && v.o.Status.Reason == rollout.ReasonNotHealthy:
 		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered"
 	case v.rec.Mismatch.Confirmed:
 		return "two members have had different data, and etcdroll cannot see whether they agree again"
@@ -162,7 +159,7 @@ func (v *view) doubtBesideBlindness() string {
 
 // whyBlind blames the function and no member. It may end with a command.
 func (v *view) whyBlind() string {
-	member := v.o.Member(slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return p.Ready }))
+	member := v.o.Member(slices.IndexFunc(v.o.Pods, func(p snapshot.Pod) bool { return p.Ready }))
 	if problem := v.o.ConfigProblem; problem != nil && !givesNoAnswer(member) {
 		return "the function can ask no member: " + problem.Message
 	}

@@ -6,25 +6,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // cutOffFromAll lets each call fail in this way, whatever the members do.
-func cutOffFromAll(problem guard.Problem) func(*Observed) {
+func cutOffFromAll(problem snapshot.Problem) func(*Observed) {
 	return func(o *Observed) {
 		for i := range o.Members {
-			o.Members[i] = guard.Member{Problem: problem, Detail: "connection reset"}
+			o.Members[i] = snapshot.Member{Problem: problem, Detail: "connection reset"}
 		}
-		o.Commit, o.AlarmsRead, o.Auth = 0, guard.Unknown, guard.Unknown
+		o.Commit, o.AlarmsRead, o.Auth = 0, snapshot.Unknown, snapshot.Unknown
 	}
 }
 
-var blind = cutOffFromAll(guard.Unreachable)
+var blind = cutOffFromAll(snapshot.Unreachable)
 
 // cannotAsk is a problem that keeps the function from asking any member.
-func cannotAsk(problem ConfigProblem) func(*Observed) {
+func cannotAsk(problem rollout.ConfigProblem) func(*Observed) {
 	return func(o *Observed) {
-		problem.Reason, problem.Message = ReasonCredentialsInvalid, "Secret tls"
+		problem.Reason, problem.Message = rollout.ReasonCredentialsInvalid, "Secret tls"
 		o.ConfigProblem, o.Members = &problem, nil
 	}
 }
@@ -42,12 +44,12 @@ func drained(o Observed, pod int, every time.Duration) (_ Observed, last Decisio
 // rejectsLogin is how etcd before 3.6 answers to a wrong password.
 func rejectsLogin(o *Observed) {
 	for i := range o.Members {
-		o.Members[i].Problem, o.Members[i].Read, o.Members[i].Peers = guard.Unauthenticated, guard.No, nil
+		o.Members[i].Problem, o.Members[i].Read, o.Members[i].Peers = snapshot.Unauthenticated, snapshot.No, nil
 	}
-	o.AlarmsRead, o.ConfigProblem = guard.No, &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
+	o.AlarmsRead, o.ConfigProblem = snapshot.No, &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
 }
 
-func underOnDelete(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+func underOnDelete(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 }
 
 func withProbes(o *Observed) {
 	for i := range o.Pods {
@@ -60,13 +62,13 @@ func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 	waitingTemplate := afterStep(with(outdated(3), windowClosed, underOnDelete))
 	for name, o := range map[string]Observed{
 		"connections are reset":             with(converged(3), blind),
-		"packets are dropped":               with(converged(5), cutOffFromAll(guard.TimedOut)),
-		"a mesh shows its own certificate":  with(converged(3), cutOffFromAll(guard.CertificateRefused)),
-		"the password is rejected":          with(converged(3), cutOffFromAll(guard.Unauthenticated)),
+		"packets are dropped":               with(converged(5), cutOffFromAll(snapshot.TimedOut)),
+		"a mesh shows its own certificate":  with(converged(3), cutOffFromAll(snapshot.CertificateRefused)),
+		"the password is rejected":          with(converged(3), cutOffFromAll(snapshot.Unauthenticated)),
 		"only Status needs no password":     with(converged(3), rejectsLogin),
-		"the same, beside a member of 3.6":  with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2] = guard.Member{Problem: guard.Unauthenticated} }),
-		"the Secret is not listed":          with(converged(3), cannotAsk(ConfigProblem{})),
-		"the Secret is missing":             with(converged(3), cannotAsk(ConfigProblem{})),
+		"the same, beside a member of 3.6":  with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2] = snapshot.Member{Problem: snapshot.Unauthenticated} }),
+		"the Secret is not listed":          with(converged(3), cannotAsk(rollout.ConfigProblem{})),
+		"the Secret is missing":             with(converged(3), cannotAsk(rollout.ConfigProblem{})),
 		"the pod itself is down":            with(converged(3), crashing(0), blind),
 		"two of five pods are down":         with(converged(5), crashing(0), crashing(3), blind),
 		"a rollout is blocked":              afterStep(with(outdated(3), blind)),
@@ -78,7 +80,7 @@ func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 		"a refused template does not reach": with(refusedByTheMembers(), blind),
 	} {
 		after, d, waited := drained(o, 0, 5*time.Second)
-		if waited != 0 || d.Step != StepEvict || after.Record.Eviction.AllowedRequest != "request-1" {
+		if waited != 0 || d.Step != rollout.StepEvict || after.Record.Eviction.AllowedRequest != "request-1" {
 			t.Errorf("%s: after %s: %s", name, waited, d)
 		}
 		if after.Status != o.Status || after.Set.Unlocked() || after.Record.Blind.Checked.IsZero() {
@@ -91,14 +93,14 @@ func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 }
 
 func imagesChangeMinor(o *Observed) {
-	o.Successors = slices.Repeat([]guard.Successor{{MayChangeMinor: true}}, len(o.Pods))
+	o.Successors = slices.Repeat([]snapshot.Successor{{MayChangeMinor: true}}, len(o.Pods))
 }
 
 // refusedByTheMembers has a template whose refusal only the member list shows. The comparison is gone with the members.
 func refusedByTheMembers(changes ...func(*Observed)) Observed {
 	o := with(outdated(3), changes...)
 	o.OverrideDigest = "none"
-	o.Successors = slices.Repeat([]guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodePeerURLMismatch, What: "another URL"}}}}, 3)
+	o.Successors = slices.Repeat([]snapshot.Successor{{Conflicts: []snapshot.Conflict{{Code: snapshot.CodePeerURLMismatch, What: "another URL"}}}}, 3)
 	return afterStep(o, func(o *Observed) { o.Successors = nil })
 }
 
@@ -107,14 +109,14 @@ func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 	// Each of the function's own checks rewrites the status.
 	blindForAWhile := func(o Observed) Observed { o, _ = watched(with(o, blind), time.Minute); return o }
 	overridesTheBudget := func(o *Observed) {
-		o.Overrides, o.OverrideDigest = []guard.Override{{Gate: guard.DisruptionAllowed, Revision: newRev}}, "another"
+		o.Overrides, o.OverrideDigest = []snapshot.Override{{Gate: guard.DisruptionAllowed, Revision: newRev}}, "another"
 	}
 	downgrade := afterStep(with(outdated(3), underOnDelete, windowClosed, func(o *Observed) { o.Template.Version = "3.5.30" }))
 	for name, c := range map[string]struct {
 		o    Observed
 		says string
 	}{
-		"an expired certificate in a Secret":        {with(converged(3), cannotAsk(ConfigProblem{Expired: true})), "out of date"},
+		"an expired certificate in a Secret":        {with(converged(3), cannotAsk(rollout.ConfigProblem{Expired: true})), "out of date"},
 		"a member shows an expired one":             {with(converged(3), blind, func(o *Observed) { o.Members[2].CertificateExpired = true }), "out of date"},
 		"a member has loaded an old CA":             {with(converged(3), blind, func(o *Observed) { o.Members[2].OutdatedCA = true }), "out of date"},
 		"one member answers":                        {with(converged(3), timesOut(0), timesOut(2)), "etcd-2"},
@@ -133,7 +135,7 @@ func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 		"the only member":                           {with(converged(1), blind), "allowDowntime"},
 		"one of two members":                        {with(converged(2), blind), "allowDowntime"},
 		"the budget is used up":                     {with(converged(3), blind, func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
-		"the data is ephemeral":                     {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
+		"the data is ephemeral":                     {with(converged(3), blind, func(o *Observed) { o.Template.Data = snapshot.Ephemeral }), "TemplateSafe"},
 		"it would get a refused template":           {blindForAWhile(refusedByTheMembers(underOnDelete)), "was refused"},
 		"the same, before a window":                 {blindForAWhile(refusedByTheMembers(underOnDelete, windowClosed)), "was refused"},
 		"it would get a refused downgrade":          {blindForAWhile(downgrade), "minor version"},
@@ -159,7 +161,7 @@ func TestARestartNeverGoesOnBlindly(t *testing.T) {
 func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 	noWaits := func(o *Observed) {
 		o.Limits.Cooldown, o.Limits.DNSCache, o.Limits.Reconnect = 0, time.Second, time.Second
-		o.Overrides = []guard.Override{{Gate: guard.ReadyLongEnough, Revision: newRev, Until: noon.Add(time.Hour), Reason: "hurry"}}
+		o.Overrides = []snapshot.Override{{Gate: guard.ReadyLongEnough, Revision: newRev, Until: noon.Add(time.Hour), Reason: "hurry"}}
 	}
 	o, _, _ := drained(with(converged(3), noWaits, blind), 0, 5*time.Second)
 	if d := Next(with(o, evict(1))); d.Disruption() != InterruptsNothing {
@@ -176,8 +178,8 @@ func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 func TestAnyAnswerOfAMemberEndsTheBlindness(t *testing.T) {
 	healthy := converged(3)
 	wasBlind, _, _ := drained(with(healthy, down(2), blind), 0, time.Minute)
-	sees := func(o *Observed) { o.Members, o.Commit, o.AlarmsRead = healthy.Members, healthy.Commit, guard.Yes }
-	if o := afterStep(with(wasBlind, sees)); wasBlind.Record.Blind.Checked.IsZero() || o.Record.Blind != (Blindness{}) {
+	sees := func(o *Observed) { o.Members, o.Commit, o.AlarmsRead = healthy.Members, healthy.Commit, snapshot.Yes }
+	if o := afterStep(with(wasBlind, sees)); wasBlind.Record.Blind.Checked.IsZero() || o.Record.Blind != (rollout.Blindness{}) {
 		t.Errorf("before: %+v; after: %+v", wasBlind.Record.Blind, o.Record.Blind)
 	}
 }
@@ -187,8 +189,8 @@ func TestAnyAnswerOfAMemberEndsTheBlindness(t *testing.T) {
 func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 	second := afterStep(afterStep(with(onePodReplaced(), later(2*time.Minute)), updated(1)))
 	for name, seen := range map[string]Observed{"the first step": onePodReplaced(), "the second step": second} {
-		o, _ := watched(with(seen, cutOffFromAll(guard.TimedOut)), 3*time.Minute)
-		if !o.Blocked() || o.Status.Reason != ReasonNoMemberAnswers || strings.Contains(o.Status.Message, "etcd-") {
+		o, _ := watched(with(seen, cutOffFromAll(snapshot.TimedOut)), 3*time.Minute)
+		if !o.Blocked() || o.Status.Reason != rollout.ReasonNoMemberAnswers || strings.Contains(o.Status.Message, "etcd-") {
 			t.Errorf("%s: %+v", name, o.Status)
 		}
 		for pod := range 3 {
@@ -197,7 +199,7 @@ func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 			}
 		}
 		seesAgain := func(o *Observed) {
-			o.Members, o.Commit, o.AlarmsRead = slices.Clone(seen.Members), seen.Commit, guard.Yes
+			o.Members, o.Commit, o.AlarmsRead = slices.Clone(seen.Members), seen.Commit, snapshot.Yes
 		}
 		if d := Next(with(o, seesAgain)); d.Outcome != Stepped {
 			t.Errorf("%s: the rollout does not go on by itself: %s", name, d)
@@ -211,15 +213,15 @@ func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 // The template selects a new pool, and the old one is drained. Plain Kubernetes would create each pod in the new pool.
 // Case SS-52 in test/cases.
 func TestABlindDrainStrandsNoMember(t *testing.T) {
-	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(ConfigProblem{})} {
-		unseen := func(o *Observed) { o.Members = make([]guard.Member, 3); cause(o) }
+	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(rollout.ConfigProblem{})} {
+		unseen := func(o *Observed) { o.Members = make([]snapshot.Member, 3); cause(o) }
 		o := afterStep(newPool("old pool", unseen))
 		for _, i := range []int{1, 2, 0} {
 			var d Decision
-			if o, d, _ = drained(o, i, 30*time.Second); d.Step != StepEvict {
+			if o, d, _ = drained(o, i, 30*time.Second); d.Step != rollout.StepEvict {
 				t.Fatalf("%s: etcd-%d: %s", name, i, d)
 			}
-			o = with(o, ordinaryEvent, func(o *Observed) { o.Members = make([]guard.Member, 3) }, strands(i), unseen)
+			o = with(o, ordinaryEvent, func(o *Observed) { o.Members = make([]snapshot.Member, 3) }, strands(i), unseen)
 			if _, moved, _ := withJobs(o, 10*time.Minute, allJobs(JobFailed)); moved {
 				t.Errorf("%s: etcd-%d gets a template that fails its rehearsal", name, i)
 			}
@@ -242,7 +244,7 @@ func TestABlindDrainStrandsNoMember(t *testing.T) {
 
 // Case SS-52 in test/cases.
 func TestABlindFunctionGivesAPodWithoutANodeNoDoubtfulTemplate(t *testing.T) {
-	conflicts := func(o *Observed) { o.Template.Data = guard.Ephemeral }
+	conflicts := func(o *Observed) { o.Template.Data = snapshot.Ephemeral }
 	for name, change := range map[string]func(*Observed){"a new minor version": imagesChangeMinor, "a gate refuses it": conflicts} {
 		if o, moved, _ := withJobs(newPool("old pool", strands(1), blind, change), 10*time.Minute, allJobs(JobPassed)); moved {
 			t.Errorf("%s: %s", name, o.Status.Message)
@@ -257,7 +259,7 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 		o   Observed
 		pod int
 	}{"the untried pod goes back": {untried, 2}, "an old pod keeps its template": {promoted, 0}} {
-		if o, d, _ := drained(c.o, c.pod, 5*time.Second); d.Step != StepEvict || o.Set.CurrentRevision != oldRev {
+		if o, d, _ := drained(c.o, c.pod, 5*time.Second); d.Step != rollout.StepEvict || o.Set.CurrentRevision != oldRev {
 			t.Errorf("%s: the pod gets %s: %s", name, o.Set.CurrentRevision, d)
 		}
 	}
@@ -294,7 +296,7 @@ func TestADrainThatStaysRefusedCostsFewWrites(t *testing.T) {
 func TestARolloutNeverGoesOnBlindly(t *testing.T) {
 	o, _, _ := drained(with(outdated(3), blind), 0, 5*time.Second)
 	o, takesDown := watched(with(o, ordinaryEvent, recreated(0, 0)), time.Hour)
-	if takesDown || o.Status.Reason != ReasonNoMemberAnswers {
+	if takesDown || o.Status.Reason != rollout.ReasonNoMemberAnswers {
 		t.Errorf("%+v", o.Status)
 	}
 }
@@ -302,7 +304,7 @@ func TestARolloutNeverGoesOnBlindly(t *testing.T) {
 // doctor and status read it there.
 func TestARolloutThatStopsRecordsThatTheFunctionIsBlind(t *testing.T) {
 	for name, o := range map[string]Observed{"before its first step": outdated(3), "during a step": onePodReplaced()} {
-		if o, _ = watched(with(o, blind), 3*time.Minute); o.Record.Blind.Checked.IsZero() || o.Status.Phase == PhaseRolling {
+		if o, _ = watched(with(o, blind), 3*time.Minute); o.Record.Blind.Checked.IsZero() || o.Status.Phase == rollout.PhaseRolling {
 			t.Errorf("%s: %+v, %+v", name, o.Record.Blind, o.Status)
 		}
 	}
@@ -311,8 +313,8 @@ func TestARolloutThatStopsRecordsThatTheFunctionIsBlind(t *testing.T) {
 // Kubernetes shows nothing of a member that hangs in a Ready pod, and the halt does not say which member it is.
 // Case SS-52 in test/cases.
 func TestABlindDrainWaitsForAHaltAboutAnUnhealthyMember(t *testing.T) {
-	halted, _ := watched(with(onePodReplaced(), func(o *Observed) { o.Members[0].Read = guard.No }), 10*time.Minute)
-	if !halted.Halted() || halted.Status.Reason != ReasonNotHealthy {
+	halted, _ := watched(with(onePodReplaced(), func(o *Observed) { o.Members[0].Read = snapshot.No }), 10*time.Minute)
+	if !halted.Halted() || halted.Status.Reason != rollout.ReasonNotHealthy {
 		t.Fatalf("set-up: %+v", halted.Status)
 	}
 	halted = with(halted, blind)
@@ -321,11 +323,11 @@ func TestABlindDrainWaitsForAHaltAboutAnUnhealthyMember(t *testing.T) {
 			t.Errorf("pod %d after %s: %s", pod, waited, d)
 		}
 	}
-	if _, d, _ := drained(with(halted, crashing(2), blind), 2, time.Minute); d.Step != StepEvict {
+	if _, d, _ := drained(with(halted, crashing(2), blind), 2, time.Minute); d.Step != rollout.StepEvict {
 		t.Errorf("a pod that has stopped stays on its node: %s", d)
 	}
 	resumed := afterStep(with(halted, func(o *Observed) { o.Intent = Intent{Kind: Resume, HaltID: o.Status.HaltID} }))
-	if _, d, _ := drained(resumed, 2, time.Minute); d.Step != StepEvict {
+	if _, d, _ := drained(resumed, 2, time.Minute); d.Step != rollout.StepEvict {
 		t.Errorf("a resume is no way out: %s", d)
 	}
 }

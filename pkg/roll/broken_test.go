@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -15,11 +16,11 @@ const promoteCommand = `kubectl -n db patch statefulset etcd --subresource=statu
 // it does not under Parallel either. So etcdroll always deletes the pod itself.
 // Case SS-09 in test/cases.
 func TestABrokenPodIsReplacedUnderOrderedReadyAndParallel(t *testing.T) {
-	for _, policy := range []guard.Management{guard.OrderedReady, guard.Parallel} {
+	for _, policy := range []snapshot.Management{snapshot.OrderedReady, snapshot.Parallel} {
 		o := with(outdated(3), down(2))
 		o.Set.Management = policy
-		o.Pods[2].Trouble = guard.CrashLoop
-		if d := Next(o); d.Step != StepRecover || d.Effect.Kind != DeletePod {
+		o.Pods[2].Trouble = snapshot.CrashLoop
+		if d := Next(o); d.Step != rollout.StepRecover || d.Effect.Kind != DeletePod {
 			t.Errorf("policy %d: %s", policy, d)
 		}
 	}
@@ -31,7 +32,7 @@ func TestABrokenPodIsReplacedUnderOrderedReadyAndParallel(t *testing.T) {
 // Case SS-01 in test/cases.
 func TestAHaltedRolloutThatWasRepairedIsFinishedAfterTheCooldown(t *testing.T) {
 	o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
-	o.Status = Status{Phase: PhaseHalted, HaltedRevision: newRev, HaltID: "h", Reason: ReasonDeleteNeeded}
+	o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltedRevision: newRev, HaltID: "h", Reason: rollout.ReasonDeleteNeeded}
 	o.Pods[2].ReadyChanged = noon.Add(-time.Second)
 	if d := Next(o); d.Outcome != Waiting || d.Write != nil || d.After <= 0 {
 		t.Errorf("during the cool-down: %s", d)
@@ -47,14 +48,14 @@ func TestAHaltedRolloutThatWasRepairedIsFinishedAfterTheCooldown(t *testing.T) {
 // Case SS-01 in test/cases.
 func TestABrokenPodIsReplacedOnceTheTemplateIsRepaired(t *testing.T) {
 	o := newPodNotReady()
-	o.Pods[2].Trouble, o.Pods[2].Detail = guard.CrashLoop, "exit code 2"
+	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.CrashLoop, "exit code 2"
 	halt := Next(o)
-	if halt.Outcome != Halted || halt.Reason != ReasonPodBroken || !strings.Contains(halt.Message, "etcd-2") || o.Set.Unlocked() {
+	if halt.Outcome != Halted || halt.Reason != rollout.ReasonPodBroken || !strings.Contains(halt.Message, "etcd-2") || o.Set.Unlocked() {
 		t.Fatalf("while it is broken: %s, partition %d", halt, o.Set.Partition)
 	}
 	for _, repaired := range []string{oldRev, "etcd-c"} {
 		d := Next(with(o, written(halt), newTemplate(repaired)))
-		if d.Step != StepRecover || d.Effect.Kind != DeletePod || d.Effect.PodUID != "new-2" || d.Write.Partition != 2 {
+		if d.Step != rollout.StepRecover || d.Effect.Kind != DeletePod || d.Effect.PodUID != "new-2" || d.Write.Partition != 2 {
 			t.Errorf("repaired as %s: %s", repaired, d)
 		}
 	}
@@ -65,24 +66,24 @@ func TestABrokenPodIsReplacedOnceTheTemplateIsRepaired(t *testing.T) {
 // Case SS-01 in test/cases.
 func TestTheMessageHasTheDeleteCommandForASingleBrokenPod(t *testing.T) {
 	const command = "kubectl -n db delete pod etcd-0"
-	decide := func(strategy guard.Strategy, podRevision, currentRevision string) Decision { // the only pod crash-loops
+	decide := func(strategy snapshot.Strategy, podRevision, currentRevision string) Decision { // the only pod crash-loops
 		o := with(outdated(1), down(0))
 		o.Limits.AllowDowntime = true
-		o.Record = Record{UID: o.Set.UID, Target: newRev, Cluster: 7} // the cluster has worked before
+		o.Record = rollout.Record{UID: o.Set.UID, Target: newRev, Cluster: 7} // the cluster has worked before
 		o.Set.Strategy, o.Set.CurrentRevision = strategy, currentRevision
-		o.Pods[0].Revision, o.Pods[0].Trouble = podRevision, guard.CrashLoop
+		o.Pods[0].Revision, o.Pods[0].Trouble = podRevision, snapshot.CrashLoop
 		return Next(o)
 	}
 	for newPod, d := range map[string]Decision{
-		"gets the old revision":               decide(guard.RollingUpdate, "etcd-broken", oldRev),
-		"gets the new revision":               decide(guard.RollingUpdate, "etcd-broken", newRev),
-		"gets the new revision with OnDelete": decide(guard.OnDelete, oldRev, oldRev),
+		"gets the old revision":               decide(snapshot.RollingUpdate, "etcd-broken", oldRev),
+		"gets the new revision":               decide(snapshot.RollingUpdate, "etcd-broken", newRev),
+		"gets the new revision with OnDelete": decide(snapshot.OnDelete, oldRev, oldRev),
 	} {
-		if d.Outcome != Blocked || d.Reason != ReasonNoQuorum || !strings.Contains(d.Message, command) {
+		if d.Outcome != Blocked || d.Reason != rollout.ReasonNoQuorum || !strings.Contains(d.Message, command) {
 			t.Errorf("after a delete, the new pod %s: %s", newPod, d)
 		}
 	}
-	if d := decide(guard.RollingUpdate, oldRev, oldRev); d.Outcome != Blocked || !strings.HasSuffix(d.Message, promoteCommand+" && "+command) {
+	if d := decide(snapshot.RollingUpdate, oldRev, oldRev); d.Outcome != Blocked || !strings.HasSuffix(d.Message, promoteCommand+" && "+command) {
 		t.Errorf("after a delete alone, the new pod would get the same broken revision: %s", d)
 	}
 }
@@ -94,7 +95,7 @@ func TestAnUpdatedPodThatIsCreatedOnTheOldRevisionIsReplacedAgain(t *testing.T) 
 	o := outdated(5)
 	for i := 4; i > 2; i-- {
 		d := Next(o)
-		if d.Step != StepReplace || d.Pod != i {
+		if d.Step != rollout.StepReplace || d.Pod != i {
 			t.Fatalf("pod %d is next: %s", i, d)
 		}
 		o = with(o, written(d), updated(i))
@@ -102,7 +103,7 @@ func TestAnUpdatedPodThatIsCreatedOnTheOldRevisionIsReplacedAgain(t *testing.T) 
 	}
 	o.Pods[4].Revision, o.Pods[4].UID = oldRev, "evicted-4"
 	d := Next(o)
-	if d.Step != StepReplace || d.Pod != 4 || d.Write.Partition != 4 || d.Write.Record.Attempts[4] != 2 {
+	if d.Step != rollout.StepReplace || d.Pod != 4 || d.Write.Partition != 4 || d.Write.Record.Attempts[4] != 2 {
 		t.Errorf("pod 4 runs the old revision again: %s", d)
 	}
 }
@@ -114,7 +115,7 @@ func TestAPodThatCannotBeCreatedHaltsWithTheReasonOfKubernetes(t *testing.T) {
 		"missing when etcdroll found a lowered partition": afterStep(with(outdated(3), missing(2), partitionSet(2))),
 	} {
 		d := Next(overdue(o))
-		if d.Outcome != Halted || d.Reason != ReasonPodNotRecreated || !golden.Matches(t, which, d.Message) {
+		if d.Outcome != Halted || d.Reason != rollout.ReasonPodNotRecreated || !golden.Matches(t, which, d.Message) {
 			t.Errorf("%s: %s", which, d)
 		}
 	}

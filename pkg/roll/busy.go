@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // A member that defragments or receives a snapshot answers no Status, like one that hangs. etcd's metrics tell the two
@@ -16,28 +18,17 @@ const (
 	busyLingers = time.Minute
 )
 
-// busySpell is a time in which the metrics have shown a member at such work.
-type busySpell struct {
-	What  string    `json:"what"`
-	Since time.Time `json:"since"`
-	Seen  time.Time `json:"seen"`
-}
-
-func (s busySpell) isOverLimit() bool { return s.Seen.Sub(s.Since) >= busyLimit }
-
-func (s busySpell) equal(t busySpell) bool {
-	return s.What == t.What && s.Since.Equal(t.Since) && s.Seen.Equal(t.Seen)
-}
+func isOverLimit(s rollout.BusySpell) bool { return s.Seen.Sub(s.Since) >= busyLimit }
 
 // spellOf is the recorded spell, brought up to date. One that is over its limit lasts until the member is well again.
-func (o *Observed) spellOf(i int) (spell busySpell, exists bool) {
+func (o *Observed) spellOf(i int) (spell rollout.BusySpell, exists bool) {
 	pod := o.Pod(i)
 	isWell := pod.Ready && serves(o.Member(i))
 	if isWell || pod.Missing() || !o.runs(i) {
 		return spell, false
 	}
 	spell, exists = o.Record.Busy[pod.UID]
-	if exists && spell.isOverLimit() {
+	if exists && isOverLimit(spell) {
 		return spell, true
 	}
 	exists = exists && !o.hasLasted(spell.Seen, busyLingers)
@@ -45,7 +36,7 @@ func (o *Observed) spellOf(i int) (spell busySpell, exists bool) {
 	case what == "":
 		return spell, exists
 	case !exists:
-		return busySpell{what, o.Now, o.Now}, true
+		return rollout.BusySpell{what, o.Now, o.Now}, true
 	case o.hasLasted(spell.Seen, noteChecksEvery):
 		spell.What, spell.Seen = what, o.Now
 	}
@@ -54,7 +45,7 @@ func (o *Observed) spellOf(i int) (spell busySpell, exists bool) {
 
 // busyWith is "" unless etcdroll waits for the work of this member.
 func (o *Observed) busyWith(i int) string {
-	if spell, exists := o.spellOf(i); exists && !spell.isOverLimit() {
+	if spell, exists := o.spellOf(i); exists && !isOverLimit(spell) {
 		return spell.What
 	}
 	return ""
@@ -62,7 +53,7 @@ func (o *Observed) busyWith(i int) string {
 
 func (o *Observed) isBusy(i int) bool { return o.busyWith(i) != "" }
 
-func (r *Record) noteBusyMembers(o *Observed) {
+func noteBusyMembers(r *rollout.Record, o *Observed) {
 	if !o.Probed {
 		return
 	}
@@ -93,8 +84,8 @@ func (v *view) onlyBusyMembersFail() bool {
 }
 
 // awaitBusyMembers is for a step. A problem that it has noted before may have been this work, so its time begins again.
-func (v *view) awaitBusyMembers(step Step) Decision {
-	d := v.waitVisibly(ReasonMemberBusy, step.Index, inASecond, v.whyBusy())
+func (v *view) awaitBusyMembers(step rollout.Step) Decision {
+	d := v.waitVisibly(rollout.ReasonMemberBusy, step.Index, inASecond, v.whyBusy())
 	if step.ProblemAt.IsZero() {
 		return v.unlessReported(d)
 	}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func defragments(i int) func(*Observed) {
@@ -27,7 +29,7 @@ func TestABusyMemberIsNeitherRepairedNorOfferedNorACauseToHalt(t *testing.T) {
 		"the pod of that step": {with(inStep, receivesSnapshot(2)), "etcd-2 receives a snapshot"},
 	} {
 		o, deleted := watched(c.o, 29*time.Minute)
-		if deleted || o.Status.Reason != ReasonMemberBusy || o.Record.Command != "" || !strings.Contains(o.Status.Message, c.words) {
+		if deleted || o.Status.Reason != rollout.ReasonMemberBusy || o.Record.Command != "" || !strings.Contains(o.Status.Message, c.words) {
 			t.Errorf("%s: deleted %t, %+v", name, deleted, o.Status)
 		}
 		if late, deleted := watched(o, 5*time.Minute); !deleted && !late.Halted() && late.Record.Command == "" {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -17,7 +19,7 @@ func (v *view) needsLeaderMove(i int) bool {
 	if v.o.Set.Replicas == 1 || v.movesBlindly(i) {
 		return false
 	}
-	leader := v.o.LeaderDespite(guard.Plan{Pod: i, PodBroken: true}.Despite(v.o.awaitingRepair(i)...))
+	leader := v.o.LeaderDespite(snapshot.Plan{Pod: i, PodBroken: true}.Despite(v.o.awaitingRepair(i)...))
 	return leader < 0 || leader == i && !v.o.Member(i).CannotMoveLeadership()
 }
 
@@ -26,36 +28,36 @@ func (v *view) needsLeaderMove(i int) bool {
 func (v *view) moveLeader(index int) Decision {
 	leader := v.o.LeaderIndex()
 	if leader < 0 {
-		return v.block(ReasonLeaderUnknown, index, nil, "it is not known which member leads")
+		return v.block(rollout.ReasonLeaderUnknown, index, nil, "it is not known which member leads")
 	}
 	candidates := v.candidates(index)
 	if len(candidates) == 0 {
 		message := "no other member can take over the leadership"
-		if f := guard.JudgeGate(guard.OthersReachable, v.o.Snapshot, guard.Plan{Pod: index}); !f.Passed {
+		if f := guard.JudgeGate(guard.OthersReachable, v.o.Snapshot, snapshot.Plan{Pod: index}); !f.Passed {
 			message += ": " + f.Measured
 		} else if link := v.rec.BrokenLink; link != nil && v.atBrokenLink(link.Between[0]) {
 			message += fmt.Sprintf(": %s did not reach %s after the last move; check the network between them; etcdroll tries again at %s",
 				v.o.Set.PodName(link.Between[0]), v.o.Set.PodName(link.Between[1]), link.Seen.Add(tcpGivesUp).UTC().Format(time.RFC3339))
 		}
-		return v.block(ReasonNoCandidate, index, nil, message)
+		return v.block(rollout.ReasonNoCandidate, index, nil, message)
 	}
-	if moves := v.rec.countOf(v.o.moveAim(index)); moves.IsLoop() {
-		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("etcdroll has moved the leadership away from %s %d times, and it "+
+	if moves := v.rec.CountOf(v.o.moveAim(index)); moves.IsLoop() {
+		return v.halt(rollout.ReasonLeaderMoveFailed, index, fmt.Sprintf("etcdroll has moved the leadership away from %s %d times, and it "+
 			"returns each time; look for a tool that runs move-leader, and for elections in the logs of the members",
 			v.o.Set.PodName(index), moves.Times))
 	}
 	to := candidates[0]
 	if v.failedMoves(to) >= v.o.Limits.MoveTries { // the other candidates have also reached this limit, or they would come first
-		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership of all followers; etcdroll has given up on %d members", len(candidates)))
+		return v.halt(rollout.ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership of all followers; etcdroll has given up on %d members", len(candidates)))
 	}
-	if v.followersReach(to) != guard.Yes { // this ends with a bound, and a worse candidate would cost another move
-		return v.wait(ReasonReconnecting, index, inASecond, "the followers may not be connected to "+v.o.Set.PodName(to)+" yet")
+	if v.followersReach(to) != snapshot.Yes { // this ends with a bound, and a worse candidate would cost another move
+		return v.wait(rollout.ReasonReconnecting, index, inASecond, "the followers may not be connected to "+v.o.Set.PodName(to)+" yet")
 	}
 	from := v.o.Member(leader).ID
-	d := v.step(StepMove, ReasonMovingLeader, index, fmt.Sprintf("leadership moves from %s to %s", v.o.Set.PodName(leader), v.o.Set.PodName(to)))
+	d := v.step(rollout.StepMove, rollout.ReasonMovingLeader, index, fmt.Sprintf("leadership moves from %s to %s", v.o.Set.PodName(leader), v.o.Set.PodName(to)))
 	r := &d.Write.Record
-	r.rememberMembers(v.o.Snapshot)
-	r.Step = &Step{Kind: StepMove, Index: index, Target: v.target(), Started: v.o.Now, From: from, To: v.o.Member(to).ID, ToIndex: to}
+	rememberMembers(r, v.o.Snapshot)
+	r.Step = &rollout.Step{Kind: rollout.StepMove, Index: index, Target: v.target(), Started: v.o.Now, From: from, To: v.o.Member(to).ID, ToIndex: to}
 	d.Effect = Effect{Kind: MoveLeader, Index: leader, From: from, To: v.o.Member(to).ID}
 	return d
 }
@@ -67,7 +69,7 @@ func (v *view) failedMoves(i int) int { return v.rec.MoveTries[v.o.Member(i).ID.
 // best first.
 func (v *view) candidates(index int) []int {
 	list := v.o.podsWhere(func(i int) bool {
-		return i != index && v.canLead(i) && !v.atBrokenLink(i) && v.followersReach(i) != guard.No
+		return i != index && v.canLead(i) && !v.atBrokenLink(i) && v.followersReach(i) != snapshot.No
 	})
 	slices.SortStableFunc(list, v.prefer)
 	return list
@@ -76,22 +78,22 @@ func (v *view) candidates(index int) []int {
 // canLead says that the member at index i is a healthy voter and has applied every entry.
 func (v *view) canLead(i int) bool {
 	m := v.o.Member(i)
-	return v.o.Up(i) && serves(m) && !m.Learner && m.ID != 0 && guard.Lag(v.o.Snapshot, m) == 0
+	return v.o.Up(i) && serves(m) && !m.Learner && m.ID != 0 && snapshot.Lag(v.o.Snapshot, m) == 0
 }
 
 // followersReach says whether every follower that answers is connected to the member at index i. Otherwise this member
 // could win with the old leader's vote, and lose its quorum when the old leader stops. No override changes this.
-func (v *view) followersReach(i int) guard.Answer {
-	leader, all := v.o.LeaderIndex(), guard.Yes
+func (v *view) followersReach(i int) snapshot.Answer {
+	leader, all := v.o.LeaderIndex(), snapshot.Yes
 	for j := range v.o.Set.PodCount() {
 		if j == i || j == leader || !v.o.Member(j).Reached {
 			continue
 		}
 		switch guard.Connected(v.o.Snapshot, i, j) {
-		case guard.No:
-			return guard.No
-		case guard.Unknown:
-			all = guard.Unknown
+		case snapshot.No:
+			return snapshot.No
+		case snapshot.Unknown:
+			all = snapshot.Unknown
 		}
 	}
 	return all

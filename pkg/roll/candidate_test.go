@@ -3,6 +3,8 @@ package roll
 import (
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Member 1 leads, and its pod is replaced next. So etcdroll moves the leadership to member 2,
@@ -14,7 +16,7 @@ func TestTheNextCandidateIsTriedAfterTwoFailedMoves(t *testing.T) {
 		o := with(outdated(3), ledBy(1), updated(2), later(time.Hour))
 		o.Limits.MoveTries = moveTries
 		failures := map[string]int{memberID(2).String(): failuresOf2, memberID(0).String(): failuresOf0}
-		o.Record = Record{UID: o.Set.UID, Target: newRev, Seq: 5, Started: noon, MoveTries: failures}
+		o.Record = rollout.Record{UID: o.Set.UID, Target: newRev, Seq: 5, Started: noon, MoveTries: failures}
 		return Next(o)
 	}
 	for _, c := range []struct {
@@ -30,11 +32,11 @@ func TestTheNextCandidateIsTriedAfterTwoFailedMoves(t *testing.T) {
 		{1, 0, 1, 0},
 	} {
 		d := decide(c.failuresOf2, c.failuresOf0, c.moveTries)
-		if d.Step != StepMove || d.Effect.To != memberID(c.want) {
+		if d.Step != rollout.StepMove || d.Effect.To != memberID(c.want) {
 			t.Errorf("%+v: %s", c, d)
 		}
 	}
-	if d := decide(3, 3, 3); d.Reason != ReasonLeaderMoveFailed {
+	if d := decide(3, 3, 3); d.Reason != rollout.ReasonLeaderMoveFailed {
 		t.Errorf("no candidate is left: %s", d)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -19,11 +21,11 @@ func TestAPodThatIsAlreadyUpdatedIsNotReplaced(t *testing.T) {
 	for range 8 { // more than enough decisions
 		d := Next(o)
 		o = with(o, written(d))
-		if d.Step == StepReplace {
+		if d.Step == rollout.StepReplace {
 			replaced = append(replaced, d.Pod)
 			o = with(o, updated(d.Pod))
 		}
-		if d.Step == StepMove {
+		if d.Step == rollout.StepMove {
 			o = with(o, elected(memberIndex(d.Effect.To)), later(pastMoveCooldown))
 		}
 	}
@@ -47,7 +49,7 @@ func TestAnotherMemberThatStaysDownHaltsTheRollout(t *testing.T) {
 		t.Fatalf("halted at the first failed check: %s", first)
 	}
 	o = with(o, written(first), later(11*time.Second))
-	if d := Next(o); d.Outcome != Halted || d.Reason != ReasonNotHealthy || !strings.Contains(d.Message, "etcd-1") {
+	if d := Next(o); d.Outcome != Halted || d.Reason != rollout.ReasonNotHealthy || !strings.Contains(d.Message, "etcd-1") {
 		t.Errorf("still down ten seconds later: %s", d)
 	}
 }
@@ -68,13 +70,13 @@ func TestOneLostAnswerAfterHealthTimeoutDoesNotHalt(t *testing.T) {
 // Case ET-21 in test/cases.
 func TestAPodThatBecomesTheLeaderLocksDespiteAnOverride(t *testing.T) {
 	o := outdated(3)
-	o.Overrides = []guard.Override{{Gate: guard.NoRecentElection, Revision: newRev, Until: noon.Add(time.Hour), Reason: "a shaky network"}}
+	o.Overrides = []snapshot.Override{{Gate: guard.NoRecentElection, Revision: newRev, Until: noon.Add(time.Hour), Reason: "a shaky network"}}
 	o = afterStep(o)
-	if d := Next(with(o, elected(1))); d.Step == StepLock {
+	if d := Next(with(o, elected(1))); d.Step == rollout.StepLock {
 		t.Fatalf("another follower became the leader: %s", d)
 	}
 	d := Next(with(o, elected(2)))
-	if d.Step != StepLock || d.Reason != ReasonNotReplaced || d.Write.Partition != 3 || !golden.Matches(t, "", d.Message) {
+	if d.Step != rollout.StepLock || d.Reason != rollout.ReasonNotReplaced || d.Write.Partition != 3 || !golden.Matches(t, "", d.Message) {
 		t.Errorf("the member to replace became the leader: %s", d)
 	}
 }
@@ -87,11 +89,11 @@ func TestTheRecordDoesNotGrowWithEveryTemplate(t *testing.T) {
 	limit := o.Limits.RevisionsPerHour + 1
 	for n := range 500 {
 		o = with(o, later(time.Second), newTemplate("etcd-"+strconv.Itoa(n)))
-		o.Record = o.Record.forRolloutOf(o)
+		o.Record = forRolloutOf(o.Record, o)
 		if got := len(o.Record.RecentRevisions); got != min(n+1, limit) || o.Record.RecentRevisions[got-1].Target != o.Set.UpdateRevision {
 			t.Fatalf("after %d templates, the record has %d: %v", n+1, got, o.Record.RecentRevisions)
 		}
-		if halts := Next(o).Reason == ReasonRevisionFlapping; halts != (n+1 >= limit) {
+		if halts := Next(o).Reason == rollout.ReasonRevisionFlapping; halts != (n+1 >= limit) {
 			t.Fatalf("template %d: %s", n+1, Next(o))
 		}
 	}
@@ -111,7 +113,7 @@ func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 	if blocked.Outcome != Blocked || !golden.Matches(t, "", blocked.Message) { // 101 in hex
 		t.Fatalf("got %s", blocked)
 	}
-	if d := Next(with(outdated(3), written(blocked))); d.Step != StepReplace {
+	if d := Next(with(outdated(3), written(blocked))); d.Step != rollout.StepReplace {
 		t.Errorf("the alarm is gone: %s", d)
 	}
 }
@@ -122,10 +124,10 @@ func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 func TestNoPodIsReplacedRightAfterALeaderMove(t *testing.T) {
 	o := afterStep(with(outdated(3), ledBy(2)), later(time.Second), elected(0))
 	left := o.Limits.MoveCooldown() - time.Second
-	if d := Next(o); d.Outcome != Waiting || d.Reason != ReasonMovingLeader || d.After.Round(time.Second) != left {
+	if d := Next(o); d.Outcome != Waiting || d.Reason != rollout.ReasonMovingLeader || d.After.Round(time.Second) != left {
 		t.Errorf("one second after the move: %s, check again after %s", d, d.After)
 	}
-	if d := Next(with(o, later(left))); d.Step != StepReplace {
+	if d := Next(with(o, later(left))); d.Step != rollout.StepReplace {
 		t.Errorf("five seconds after the move: %s", d)
 	}
 }
@@ -140,11 +142,11 @@ func TestMaintenanceDelaysTheNextStep(t *testing.T) {
 		t.Fatalf("after an unplanned election, the next step waits for a minute: %s", d)
 	}
 	moved = with(moved, written(d), later(time.Minute))
-	if d := Next(moved); d.Step != StepMove || d.Effect.To != memberID(2) {
+	if d := Next(moved); d.Step != rollout.StepMove || d.Effect.To != memberID(2) {
 		t.Errorf("a minute later, the leadership moves to the updated pod: %s", d)
 	}
 	busy := outdated(3)
-	busy.Members[1] = guard.Member{Problem: guard.TimedOut, Detail: "Status: deadline exceeded"}
+	busy.Members[1] = snapshot.Member{Problem: snapshot.TimedOut, Detail: "Status: deadline exceeded"}
 	if d := Next(busy); d.Outcome != Blocked || !strings.Contains(d.Message, "deadline exceeded") {
 		t.Errorf("a member that does not answer: %s", d)
 	}
@@ -185,7 +187,7 @@ func TestTheNextFunctionContinuesTheStep(t *testing.T) {
 func TestAChangeOfPartitionDuringAStepIsCounted(t *testing.T) {
 	o := afterStep(outdated(3), later(time.Second), partitionSet(3))
 	d := Next(o)
-	if d.Step != StepReplace || d.Write.Record.Contention != 1 || d.Write.Record.Attempts[2] != 2 {
+	if d.Step != rollout.StepReplace || d.Write.Record.Contention != 1 || d.Write.Record.Attempts[2] != 2 {
 		t.Errorf("got %s, contention %d, attempts %v", d, d.Write.Record.Contention, d.Write.Record.Attempts)
 	}
 }
@@ -194,7 +196,7 @@ func TestAChangeOfPartitionDuringAStepIsCounted(t *testing.T) {
 // Case PU-06 in test/cases.
 func TestAnIdleStatefulSetFoundUnlockedIsLocked(t *testing.T) {
 	d := Next(with(converged(3), partitionSet(0)))
-	if d.Step != StepLock || d.Write.Partition != 3 {
+	if d.Step != rollout.StepLock || d.Write.Partition != 3 {
 		t.Errorf("got %s", d)
 	}
 }
@@ -202,9 +204,9 @@ func TestAnIdleStatefulSetFoundUnlockedIsLocked(t *testing.T) {
 // Case SS-25 in test/cases.
 func TestAnUnschedulablePodHaltsWithTheMessageOfTheScheduler(t *testing.T) {
 	o := newPodNotReady()
-	o.Pods[2].Trouble, o.Pods[2].Detail = guard.Unschedulable, "0/3 nodes are available: volume node affinity conflict"
+	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.Unschedulable, "0/3 nodes are available: volume node affinity conflict"
 	d := Next(o)
-	if d.Outcome != Halted || d.Reason != ReasonUnschedulable || !strings.Contains(d.Message, "volume node affinity") {
+	if d.Outcome != Halted || d.Reason != rollout.ReasonUnschedulable || !strings.Contains(d.Message, "volume node affinity") {
 		t.Errorf("got %s", d)
 	}
 }

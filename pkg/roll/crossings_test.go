@@ -1,14 +1,13 @@
 package roll
 
-// These tests are about the places where two features meet.
-
 import (
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func show(t *testing.T, what string, o Observed) Observed {
@@ -21,13 +20,13 @@ func show(t *testing.T, what string, o Observed) Observed {
 // comesBack is what the controller does after a deletion while the StatefulSet is locked.
 func comesBack(i int) func(*Observed) {
 	return func(o *Observed) {
-		o.Pods[i] = guard.Pod{Exists: true, Owned: true, UID: fmt.Sprint("pod-", i, "-", o.Record.Seq), Revision: o.Set.CurrentRevision, Created: o.Now, ReadyChanged: o.Now}
-		o.Members[i] = guard.Member{}
+		o.Pods[i] = snapshot.Pod{Exists: true, Owned: true, UID: fmt.Sprint("pod-", i, "-", o.Record.Seq), Revision: o.Set.CurrentRevision, Created: o.Now, ReadyChanged: o.Now}
+		o.Members[i] = snapshot.Member{}
 	}
 }
 
 func noNodeYet(i int) func(*Observed) {
-	return func(o *Observed) { o.Pods[i].Trouble = guard.Unschedulable }
+	return func(o *Observed) { o.Pods[i].Trouble = snapshot.Unschedulable }
 }
 
 func starts(i int, version string) func(*Observed) {
@@ -45,7 +44,7 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 		o = with(o, later(10*time.Minute))
 		for range 3 {
 			o = show(t, fmt.Sprint("drain asks for etcd-", i), with(o, evict(i)))
-			if s := o.Record.Step; s != nil && s.Kind == StepMove {
+			if s := o.Record.Step; s != nil && s.Kind == rollout.StepMove {
 				o = with(o, elected(s.ToIndex), later(pastMoveCooldown))
 				continue
 			}
@@ -57,7 +56,7 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 			if o = show(t, "next event", o); o.Set.CurrentRevision != oldRev {
 				t.Errorf("a pod without a node has made %s the current revision", o.Set.CurrentRevision)
 			}
-			if s := o.Record.Step; s.replaces() {
+			if s := o.Record.Step; s.Replaces() {
 				o = with(o, comesBack(i))
 			}
 		}
@@ -71,14 +70,14 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 
 // Case SS-47 in test/cases.
 func TestTheHeldLastMemberIsNotUpgradedByAHiccup(t *testing.T) {
-	held := afterStep(with(holdingLast(LastMemberHold{Approval: true}), maySetRevision, minorUpgrade, func(o *Observed) {
+	held := afterStep(with(holdingLast(rollout.LastMemberHold{Approval: true}), maySetRevision, minorUpgrade, func(o *Observed) {
 		o.Members[1].Version, o.Members[2].Version = "3.7.3", "3.7.3"
 	}))
 	for name, hiccup := range map[string][]func(*Observed){
 		"no node for 0 s":               {comesBack(0), noNodeYet(0)},
 		"between deletion and creation": {missing(0)},
 		"a sidecar crashes, etcd is healthy": {func(o *Observed) {
-			o.Pods[0].Ready, o.Pods[0].ReadyChanged, o.Pods[0].Trouble = false, o.Now, guard.CrashLoop
+			o.Pods[0].Ready, o.Pods[0].ReadyChanged, o.Pods[0].Trouble = false, o.Now, snapshot.CrashLoop
 		}},
 	} {
 		o := show(t, name, show(t, name, with(held, hiccup...)))
@@ -91,7 +90,7 @@ func TestTheHeldLastMemberIsNotUpgradedByAHiccup(t *testing.T) {
 func TestAnUntriedPromotionIsTakenBack(t *testing.T) {
 	o := afterStep(with(outdated(3), maySetRevision, windowClosed))
 	o = show(t, "etcd-1 has no node", with(o, comesBack(1), noNodeYet(1)))
-	o = show(t, "scheduled before the delete", with(o, func(o *Observed) { o.Pods[1].Trouble = guard.NoTrouble }))
+	o = show(t, "scheduled before the delete", with(o, func(o *Observed) { o.Pods[1].Trouble = snapshot.NoTrouble }))
 	o = with(o, starts(1, "3.6.16"), later(time.Hour))
 	for range 3 {
 		o = show(t, "all Ready on the old template", with(o, later(time.Hour)))
@@ -106,7 +105,7 @@ func TestAnUntriedPromotionIsTakenBack(t *testing.T) {
 func TestATemplateOnWhichTheMemberIsUnhealthyIsTakenBack(t *testing.T) {
 	o := with(beingRepaired(), func(o *Observed) { // Ready by a TCP or /livez probe, but etcd has not joined
 		o.Pods[0].Ready, o.Pods[0].ReadyChanged, o.Pods[0].Started = true, o.Now, o.Now
-		o.Members[0] = guard.Member{Problem: guard.TimedOut}
+		o.Members[0] = snapshot.Member{Problem: snapshot.TimedOut}
 	})
 	for range 4 {
 		o = show(t, "Ready, member does not answer", with(o, later(pastHealthTimeout)))
@@ -139,20 +138,20 @@ func TestATemplateThatFailsAfterEachIsTakenBack(t *testing.T) {
 func TestNoSpaceDoesNotWaitForTheHold(t *testing.T) {
 	for name, probe := range map[string]func(*Observed){"probe ignores the alarm": func(*Observed) {}, "probe fails": probeFails(0, 1, 2)} {
 		o := with(raisingTheQuota(), updated(1, 2), probe, func(o *Observed) {
-			o.Set.Management = guard.Parallel
+			o.Set.Management = snapshot.Parallel
 			o.Members[1].Quota, o.Members[2].Quota = 8<<30, 8<<30
 		})
 		t.Logf("without the hold: %s", Next(o))
 		o.Schedule.LastMember.After = 24 * time.Hour
-		if o = show(t, name, o); o.Status.Phase == PhasePending && !strings.Contains(o.Status.Message, "NOSPACE") {
+		if o = show(t, name, o); o.Status.Phase == rollout.PhasePending && !strings.Contains(o.Status.Message, "NOSPACE") {
 			t.Errorf("%s: etcd refuses writes; phase Pending; the trigger is silent: %v", name, Next(seenByTrigger(o)).NothingToDo())
 		}
 	}
 }
 
 func TestABlockedRolloutStaysBlockedAndTakesOneBackup(t *testing.T) {
-	o := with(outdated(3), rehearse, hookBefore, func(o *Observed) { o.Set.Strategy, o.Set.Partition, o.MayDelete = guard.OnDelete, 0, guard.No })
-	jobs, longest, since, first := map[JobKind]int{}, time.Duration(0), time.Time{}, ""
+	o := with(outdated(3), rehearse, hookBefore, func(o *Observed) { o.Set.Strategy, o.Set.Partition, o.MayDelete = snapshot.OnDelete, 0, snapshot.No })
+	jobs, longest, since, first := map[rollout.JobKind]int{}, time.Duration(0), time.Time{}, ""
 	for o.Now.Before(noon.Add(24 * time.Hour)) {
 		d := admitted(o)
 		o = with(o, written(d), later(10*time.Second))
@@ -171,15 +170,15 @@ func TestABlockedRolloutStaysBlockedAndTakesOneBackup(t *testing.T) {
 		longest = max(longest, o.Now.Sub(since))
 	}
 	t.Log(first)
-	if jobs[JobBefore] > 1 || longest < 15*time.Minute {
+	if jobs[rollout.JobBefore] > 1 || longest < 15*time.Minute {
 		t.Errorf("in 24 h: Jobs %v, writes %d, longest time in Blocked %s (the alert needs 15m)", jobs, o.Record.Seq, longest)
 	}
 }
 
 func TestARepairWaitsForNoOtherStatefulSet(t *testing.T) {
 	for name, start := range map[string]Observed{"crash loop": with(outdated(3), crashing(1), maySetRevision), "NOSPACE": raisingTheQuota()} {
-		o := show(t, name, with(start, triggerSays(Hold{WaitsFor: "other/etcd", MaxRolling: 1})))
-		if o.Status.Phase == PhasePending {
+		o := show(t, name, with(start, triggerSays(rollout.Hold{WaitsFor: "other/etcd", MaxRolling: 1})))
+		if o.Status.Phase == rollout.PhasePending {
 			t.Errorf("%s: Pending: %s", name, o.Status.Message)
 		}
 	}
@@ -188,9 +187,9 @@ func TestARepairWaitsForNoOtherStatefulSet(t *testing.T) {
 func TestAMemberWithoutALeaderMayLeaveOrBeRepaired(t *testing.T) {
 	cutOff := func(o *Observed) { // it answers Status, but has lost its peers; /health fails
 		o.Pods[2].Ready, o.Pods[2].ReadyChanged = false, noon.Add(-time.Hour)
-		o.Members[2].Leader, o.Members[2].Read = 0, guard.No
+		o.Members[2].Leader, o.Members[2].Read = 0, snapshot.No
 	}
-	if d := Next(with(converged(3), cutOff, evict(2))); d.Step != StepEvict {
+	if d := Next(with(converged(3), cutOff, evict(2))); d.Step != rollout.StepEvict {
 		t.Errorf("eviction: %s", d)
 	}
 	if d := Next(with(outdated(3), cutOff, silentFor(2, time.Minute), maySetRevision)); d.Outcome == Blocked {
@@ -219,9 +218,9 @@ func TestASlowBackupDoesNotStarveAShortWindow(t *testing.T) {
 }
 
 func TestTheHoldDoesNotDependOnTheHistory(t *testing.T) {
-	o := holdingLast(LastMemberHold{Approval: true})
+	o := holdingLast(rollout.LastMemberHold{Approval: true})
 	without := Next(o)
-	o.Record.History = []Summary{{Target: newRev}}
+	o.Record.History = []rollout.Summary{{Target: newRev}}
 	if with := Next(o); with.Step != without.Step {
 		t.Errorf("with history: %s; without: %s", with, without)
 	}
@@ -243,7 +242,7 @@ func TestAfterEachFollowsAPodThatHasGotTheTemplateBeforeTheFirstWrite(t *testing
 	o := afterStep(with(outdated(3), hookAfterEach))
 	o.Set.UpdateRevision, o.Set.Partition, o.Set.ObservedGeneration = "etcd-c", 3, o.Set.Generation
 	o.Pods[2].UID, o.Pods[2].Revision = "again", "etcd-c"
-	if d := Next(o); d.Job == nil || d.Job.Kind != JobAfterEach || d.Job.Index != 2 {
+	if d := Next(o); d.Job == nil || d.Job.Kind != rollout.JobAfterEach || d.Job.Index != 2 {
 		t.Errorf("no hook for etcd-2: %s", d)
 	}
 }
@@ -252,7 +251,7 @@ func TestAfterEachFollowsAPodThatHasGotTheTemplateBeforeTheFirstWrite(t *testing
 func TestOnlyASecondProbeProvesDifferentData(t *testing.T) {
 	differs := func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }
 	once := with(outdated(3), differs)
-	if first, second := Next(once), Next(afterStep(once)); first.Reason != ReasonGatesFailed || second.Reason != ReasonDataMismatch {
+	if first, second := Next(once), Next(afterStep(once)); first.Reason != rollout.ReasonGatesFailed || second.Reason != rollout.ReasonDataMismatch {
 		t.Errorf("first %s, then %s", first, second)
 	}
 	inStep := with(afterStep(onePodReplaced()), later(time.Hour), differs)

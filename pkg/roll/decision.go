@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -42,28 +44,12 @@ const (
 // same, the API server accepts only one write, and only that function makes the call.
 type Effect struct {
 	Kind   EffectKind
-	Index  int      // of the pod to delete, or of the member that hands over the leadership
-	PodUID string   // only the pod with this UID is deleted
-	From   guard.ID // the present leader
-	To     guard.ID // the new leader
-	Job    string   // name of the Job to create or delete
-	JobUID string   // only the Job with this UID is deleted
-}
-
-// Write is the one write of a step to the StatefulSet. It replaces status and record as a
-// whole. It carries the resourceVersion of the observation, so the API server rejects it
-// if the StatefulSet has changed.
-type Write struct {
-	Partition                int
-	SetPartition             bool   // write Partition; otherwise it stays as it is
-	CurrentRevision          string // to write into the status of the StatefulSet; never together with a partition
-	Status                   Status
-	Record                   Record
-	ClearResume              bool // remove the annotation with which the user asked to resume, because etcdroll resumes now
-	GiveUpPartitionOwnership bool // remove etcdroll from the owners of the field partition, so that other tools can apply their manifest without a conflict
-
-	ClearLastMemberApproval bool // it is about another template, and must not count when that one returns
-	ClearWindowWaiver       bool // for the same reason
+	Index  int         // of the pod to delete, or of the member that hands over the leadership
+	PodUID string      // only the pod with this UID is deleted
+	From   snapshot.ID // the present leader
+	To     snapshot.ID // the new leader
+	Job    string      // name of the Job to create or delete
+	JobUID string      // only the Job with this UID is deleted
 }
 
 // Decision is what to do now: at most one write to the StatefulSet, and then at most one call,
@@ -71,18 +57,18 @@ type Write struct {
 type Decision struct {
 	Rule    string // the rule that applied, for logs and transcripts
 	Outcome Outcome
-	Step    StepKind
-	Reason  Reason
+	Step    rollout.StepKind
+	Reason  rollout.Reason
 	Message string
 	Pod     int // index of the pod that the decision is about; -1 when it is about none
 	Verdict guard.Verdict
 	Unready []int // other pods that are not Ready, although the decision takes one down
 
-	Write  *Write        // to the StatefulSet
-	Effect Effect        // the call after it
-	After  time.Duration // check again after this time; 0 waits for a change of the StatefulSet or a pod
-	Needs  MissingData   // nothing is decided yet: read this data and call Next again
-	Job    *Job          // the Job that JobAdmission is about
+	Write  *rollout.Write // to the StatefulSet
+	Effect Effect         // the call after it
+	After  time.Duration  // check again after this time; 0 waits for a change of the StatefulSet or a pod
+	Needs  MissingData    // nothing is decided yet: read this data and call Next again
+	Job    *rollout.Job   // the Job that JobAdmission is about
 
 	// WatchesPods says that the decision depends on whether the pods are Ready. So even if there is nothing to do, the
 	// trigger sends one event after each change.
@@ -134,7 +120,7 @@ const (
 // a member, it checks the other pods once more.
 func (d Decision) Disruption() Disruption {
 	switch {
-	case d.Effect.Kind == DeletePod, d.Step == StepReplace, d.Step == StepRecover, d.Step == StepDelete, d.Step == StepEvict:
+	case d.Effect.Kind == DeletePod, d.Step == rollout.StepReplace, d.Step == rollout.StepRecover, d.Step == rollout.StepDelete, d.Step == rollout.StepEvict:
 		return InterruptsMember
 	case d.Effect.Kind == MoveLeader:
 		return InterruptsLeader
@@ -147,5 +133,5 @@ func (d Decision) Disruption() Disruption {
 // is replacing it by then, the caller drops the lock, because Kubernetes would create the
 // new pod on the old revision.
 func (d Decision) LocksBeforeReplacement() bool {
-	return d.Step == StepLock && d.Reason == ReasonNotReplaced
+	return d.Step == rollout.StepLock && d.Reason == rollout.ReasonNotReplaced
 }

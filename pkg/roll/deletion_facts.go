@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -14,7 +17,7 @@ import (
 
 // DeletionFacts has the facts of all pods, so that the plugin judges its advice as etcdroll judges its own steps.
 func (o Observed) DeletionFacts() deletion.Facts {
-	o.MayDelete = guard.No // a person takes the step, whatever permissions were seen
+	o.MayDelete = snapshot.No // a person takes the step, whatever permissions were seen
 	return newView(o).deletionFacts(o.podsWhere(func(int) bool { return true })...)
 }
 
@@ -37,10 +40,10 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	if !answers && v.o.anyPod(v.o.runs) {
 		f.Unchecked = "First ask the plugin's command status, because etcdroll reaches no member."
 	}
-	if set.Strategy == guard.RollingUpdate && set.MaxUnavailable > 1 {
+	if set.Strategy == snapshot.RollingUpdate && set.MaxUnavailable > 1 {
 		f.Unpaced = "rollingUpdate.maxUnavailable is more than 1"
 	}
-	if guard.IsPlainName(v.target()) { // it comes from a field that people can write
+	if advice.IsPlainName(v.target()) { // it comes from a field that people can write
 		f.NewRevision = v.target()
 	}
 	for _, i := range indexes {
@@ -60,7 +63,7 @@ func (o *Observed) newMember() deletion.Pod {
 	for i, m := range o.Members {
 		isNew := o.Baseline.Members[i] != 0 && o.Baseline.Members[i] != m.ID
 		if isNew && m.Cluster == o.Baseline.Cluster {
-			return deletion.Pod{Name: o.Set.PodName(i), Serves: m.Read == guard.Yes}
+			return deletion.Pod{Name: o.Set.PodName(i), Serves: m.Read == snapshot.Yes}
 		}
 	}
 	return deletion.Pod{}
@@ -77,24 +80,24 @@ func (o *Observed) fewerRunThan(needed int) bool {
 	return !o.hasQuorum() && len(o.podsWhere(o.runs)) < needed
 }
 
-func votersListedBy(m guard.Member) int {
-	return len(slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner }))
+func votersListedBy(m snapshot.Member) int {
+	return len(slices.DeleteFunc(slices.Clone(m.Peers), func(p snapshot.Peer) bool { return p.Learner }))
 }
 
 func (o *Observed) someMemberAnswers() bool {
-	return slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Reached })
+	return slices.ContainsFunc(o.Members, func(m snapshot.Member) bool { return m.Reached })
 }
 
 func (o *Observed) someMemberKnowsALeader() bool {
-	return slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Leader != 0 })
+	return slices.ContainsFunc(o.Members, func(m snapshot.Member) bool { return m.Leader != 0 })
 }
 
 // surplusPods names each pod that may exist above the replicas. The status says how many are left, but not which.
 func (v *view) surplusPods() (names []string) {
-	if !v.o.cannotScaleDown() || !v.judge(guard.HealthOnly).Get(guard.QuorumRemains).Passed {
+	if !v.o.cannotScaleDown() || !v.judge(snapshot.HealthOnly).Get(guard.QuorumRemains).Passed {
 		return nil
 	}
-	for i := v.o.Set.Replicas; i < max(guard.MaxReplicas, v.o.Set.Replicas+1); i++ {
+	for i := v.o.Set.Replicas; i < max(snapshot.MaxReplicas, v.o.Set.Replicas+1); i++ {
 		names = append(names, v.o.Set.PodName(i))
 	}
 	return names
@@ -102,13 +105,13 @@ func (v *view) surplusPods() (names []string) {
 
 // hazards are the findings of the gate TemplateSafe that are about the end of any pod.
 func (o *Observed) hazards() (standing, accepted string) {
-	if o.Template.Data == guard.Ephemeral {
+	if o.Template.Data == snapshot.Ephemeral {
 		accepted = "its data directory does not outlive the pod"
 	}
-	waived := guard.JudgeGate(guard.TemplateSafe, o.Snapshot, guard.HealthOnly).Override != ""
+	waived := guard.JudgeGate(guard.TemplateSafe, o.Snapshot, snapshot.HealthOnly).Override != ""
 	for _, f := range guard.TemplateFindings(o.Snapshot) {
 		switch {
-		case f.Code == guard.CodeFlagRemoved, f.Code == guard.CodeGraceTooShort:
+		case f.Code == snapshot.CodeFlagRemoved, f.Code == snapshot.CodeGraceTooShort:
 		case f.Blocks() && !waived:
 			standing = cmp.Or(standing, f.Measured)
 		default:
@@ -161,7 +164,7 @@ func (o *Observed) lacksClaimsOf(i int) bool { return o.Claims.Denied && o.Pod(i
 func (v *view) addClaims(f *deletion.Facts, pod *deletion.Pod, i int) {
 	var all deletion.Claims
 	for _, claim := range v.o.Claims.AllOf(i) {
-		if !guard.IsPlainName(claim.Volume) {
+		if !advice.IsPlainName(claim.Volume) {
 			claim.Volume = ""
 		}
 		all = append(all, deletion.Claim{Deleted: claim.Name, Volume: claim.Volume, Retained: claim.Retained})
@@ -178,7 +181,7 @@ func (v *view) addSuccessor(pod *deletion.Pod, i int, verdict guard.Verdict) {
 	if v.o.heldBack(i) {
 		pod.HeldBackBy = set.PodName(v.o.lowestUnusable())
 	}
-	pod.GetsNew = v.o.RecreatesWithNewTemplate() || set.Strategy == guard.RollingUpdate && i >= set.Partition
+	pod.GetsNew = v.o.RecreatesWithNewTemplate() || set.Strategy == snapshot.RollingUpdate && i >= set.Partition
 	if !pod.GetsNew && v.o.Pod(i).Revision != set.CurrentRevision {
 		pod.DownOnCurrent = v.downOn(set.CurrentRevision)
 	}
@@ -231,7 +234,7 @@ func (v *view) downOn(revision string) string {
 // onlyTemplate keeps the gates that judge the new template, whatever the health of the cluster.
 func onlyTemplate(verdict guard.Verdict) guard.Verdict { return verdict.Only(templateGates...) }
 
-var templateGates = []guard.Gate{guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported}
+var templateGates = []snapshot.Gate{guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported}
 
 var holdNames = map[wait]string{
 	forHalt: "the end of the halt", forPause: "the end of the pause", forApproval: "its approval",
@@ -246,7 +249,7 @@ func (v *view) holdOf(index int) string {
 	row := table[v.taskFor(index).cause]
 	for w := forHalt; w <= forJobs; w++ {
 		counts := w == forLastMember && !v.o.OutOfSpace() || w != forFlaw && slices.Contains(row, w)
-		asksForIt := w == forHalt && v.o.Status.Reason == ReasonDeleteNeeded
+		asksForIt := w == forHalt && v.o.Status.Reason == rollout.ReasonDeleteNeeded
 		if counts && !asksForIt && v.applies(w, index) {
 			names = append(names, holdNames[w])
 		}

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func claimsDeleted(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
-		o.Claims = guard.Claims{Read: guard.Yes, Deleted: make([]guard.DeletedClaim, len(o.Pods))}
+		o.Claims = snapshot.Claims{Read: snapshot.Yes, Deleted: make([]snapshot.DeletedClaim, len(o.Pods))}
 		for _, i := range indexes {
 			o.Claims.Deleted[i].Name = "data-" + o.Set.PodName(i)
 		}
@@ -21,7 +22,7 @@ func claimsDeleted(indexes ...int) func(*Observed) {
 // Case SS-50 in test/cases.
 func TestNoPodIsDeletedOrOfferedWhileItsClaimIsBeingDeleted(t *testing.T) {
 	start := with(outdated(3), parallel, maySetRevision)
-	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = guard.No, guard.No }
+	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = snapshot.No, snapshot.No }
 	for name, o := range map[string]Observed{
 		"a routine step":         start,
 		"a repair":               with(start, crashing(1)),
@@ -38,7 +39,7 @@ func TestNoPodIsDeletedOrOfferedWhileItsClaimIsBeingDeleted(t *testing.T) {
 			t.Errorf("%s: deleted %t, current revision %s, %+v", name, deleted, o.Set.CurrentRevision, o.Status)
 		}
 	}
-	if d := Next(with(start, ledBy(2), claimsDeleted(2))); d.Reason != ReasonClaimDeleted || !strings.Contains(d.Message, "data-etcd-2") {
+	if d := Next(with(start, ledBy(2), claimsDeleted(2))); d.Reason != rollout.ReasonClaimDeleted || !strings.Contains(d.Message, "data-etcd-2") {
 		t.Errorf("the leadership moves for nothing, or the claim is not named: %s", d)
 	}
 }
@@ -58,18 +59,18 @@ func TestADrainPassesOnlyIfAQuorumKeepsItsClaims(t *testing.T) {
 	}{{[]int{2}, true}, {[]int{0, 1}, true}, {[]int{1, 2}, false}} {
 		d := Next(with(converged(3), evict(2), claimsDeleted(c.deleted...)))
 		namesLoss := strings.Contains(d.Message, "data-etcd-2")
-		if (d.Step == StepEvict) != c.passes || namesLoss != (c.deleted[len(c.deleted)-1] == 2) {
+		if (d.Step == rollout.StepEvict) != c.passes || namesLoss != (c.deleted[len(c.deleted)-1] == 2) {
 			t.Errorf("%v: %s", c.deleted, d)
 		}
 	}
 }
 
-func claimsDenied(o *Observed) { o.Claims = guard.Claims{Read: guard.No, Denied: true} }
+func claimsDenied(o *Observed) { o.Claims = snapshot.Claims{Read: snapshot.No, Denied: true} }
 
 // Case SS-50 in test/cases.
 func TestWithoutThePermissionForClaimsNoPodWithANodeIsDeletedOrOffered(t *testing.T) {
 	start := with(outdated(3), parallel, maySetRevision)
-	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = guard.No, guard.No }
+	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = snapshot.No, snapshot.No }
 	for name, o := range map[string]Observed{
 		"a routine step":        start,
 		"the leader is next":    with(start, ledBy(2)),
@@ -88,7 +89,7 @@ func TestWithoutThePermissionForClaimsNoPodWithANodeIsDeletedOrOffered(t *testin
 }
 
 func TestWithoutThePermissionForClaimsADrainAndItsMoveGoOn(t *testing.T) {
-	if d := Next(with(converged(3), evict(2), claimsDenied)); d.Step != StepEvict {
+	if d := Next(with(converged(3), evict(2), claimsDenied)); d.Step != rollout.StepEvict {
 		t.Errorf("the drain: %s", d)
 	}
 	stranded := with(newPool("old pool"), strands(1), claimsDenied)
@@ -99,10 +100,10 @@ func TestWithoutThePermissionForClaimsADrainAndItsMoveGoOn(t *testing.T) {
 
 // Case SS-50 in test/cases.
 func TestTheSurvivorIsNeverOfferedATemplateOnWhichTheOthersAreDown(t *testing.T) {
-	for name, trouble := range map[string]guard.Trouble{"they crash": guard.CrashLoop, "their new pool is gone": guard.Unschedulable} {
-		o := afterStep(with(holdingLast(LastMemberHold{Approval: true}), maySetRevision), crashing(1, 2), func(o *Observed) {
+	for name, trouble := range map[string]snapshot.Trouble{"they crash": snapshot.CrashLoop, "their new pool is gone": snapshot.Unschedulable} {
+		o := afterStep(with(holdingLast(rollout.LastMemberHold{Approval: true}), maySetRevision), crashing(1, 2), func(o *Observed) {
 			o.Pods[1].Trouble, o.Pods[2].Trouble = trouble, trouble
-			o.Members[0].Leader, o.Members[0].Read, o.Commit = 0, guard.No, 0
+			o.Members[0].Leader, o.Members[0].Read, o.Commit = 0, snapshot.No, 0
 		})
 		if o, _ = watched(o, time.Minute); strings.Contains(o.Record.Command, "delete pod etcd-0") {
 			t.Errorf("%s: %s: %s", name, o.Record.Purpose, o.Record.Command)

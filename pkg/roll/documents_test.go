@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -84,7 +86,7 @@ func revisionsTable() string {
 
 // gatesTable has a row for each gate.
 // holdsADrainInPart has the gates that eviction_gates.go narrows for a drain, or adds.
-var holdsADrainInPart = map[guard.Gate]string{
+var holdsADrainInPart = map[snapshot.Gate]string{
 	guard.PodsReady:         "not for a pod whose member serves",
 	guard.MembershipMatches: "not for a replaced member, or a learner without a pod",
 	guard.NoAlarms:          "not for NOSPACE",
@@ -111,7 +113,7 @@ func gatesTable() string {
 	b.WriteString("\n## Findings\n\nTwo gates can fail for several causes. Each one is a finding with its own code.\n\n")
 	b.WriteString("| finding | gate | what it means | the safe way |\n|---|---|---|---|\n")
 	for _, c := range guard.Causes() {
-		if c.Code == guard.CodeObjectUnknown { // no gate reports it: the name only keeps older overrides valid
+		if c.Code == snapshot.CodeObjectUnknown { // no gate reports it: the name only keeps older overrides valid
 			continue
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", c.Code, c.Gate, c.Meaning, withLinks(c.SafeWay))
@@ -150,7 +152,7 @@ func withLinks(text string) string { return linkToRunbook.ReplaceAllString(text,
 // The source of reasons.go is read, so that a new constant cannot be forgotten in
 // Reasons.
 func TestEveryReasonIsExplainedOnce(t *testing.T) {
-	seen := map[Reason]bool{}
+	seen := map[rollout.Reason]bool{}
 	for _, r := range Reasons {
 		if seen[r.Reason] || !strings.HasSuffix(r.Meaning, ".") || r.Remedy == "" {
 			t.Errorf("%s is listed twice, or its meaning is not a sentence, or its remedy is missing", r.Reason)
@@ -164,7 +166,7 @@ func TestEveryReasonIsExplainedOnce(t *testing.T) {
 	for line := range strings.SplitSeq(string(source), "\n") {
 		fields := strings.Fields(line)
 		if len(fields) == 4 && fields[1] == "Reason" && fields[2] == "=" {
-			if r := Reason(strings.Trim(fields[3], `"`)); !seen[r] {
+			if r := rollout.Reason(strings.Trim(fields[3], `"`)); !seen[r] {
 				t.Errorf("%s is not explained", r)
 			}
 		}

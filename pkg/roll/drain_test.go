@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // restart asks for the eviction of pod i as the command restart does.
@@ -17,7 +18,7 @@ func restart(i int) func(*Observed) {
 	}
 }
 
-func listsAlso(peer guard.Peer) func(*Observed) {
+func listsAlso(peer snapshot.Peer) func(*Observed) {
 	return func(o *Observed) {
 		for i := range o.Members {
 			o.Members[i].Peers = append(slices.Clone(o.Members[i].Peers), peer)
@@ -36,7 +37,7 @@ func becomesLearner(learner int) func(*Observed) {
 }
 
 func lostSettings(o *Observed) {
-	o.Schedule, o.Limits, o.ConfigProblem = Schedule{}, guard.DefaultLimits(), &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no YAML"}
+	o.Schedule, o.Limits, o.ConfigProblem = rollout.Schedule{}, snapshot.DefaultLimits(), &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "no YAML"}
 }
 
 // servesUnready is a pod whose member has served for an hour, while a sidecar or an alarm keeps it unready.
@@ -50,25 +51,25 @@ func servesUnready(indexes ...int) func(*Observed) {
 
 // Case SS-52 in test/cases.
 func TestWhatCostsNeitherAVoteNorDataHoldsARestartAndNoDrain(t *testing.T) {
-	inParallel := func(o *Observed) { o.Set.Management = guard.Parallel }
+	inParallel := func(o *Observed) { o.Set.Management = snapshot.Parallel }
 	cooledDown := with(onePodReplaced(), later(time.Minute))
-	wrongName := func(o *Observed) { o.DNS.Names = []guard.Name{{Current: guard.No, Address: "10.0.0.9"}, {}, {}} }
+	wrongName := func(o *Observed) { o.DNS.Names = []snapshot.Name{{Current: snapshot.No, Address: "10.0.0.9"}, {}, {}} }
 	for name, o := range map[string]Observed{
-		"a learner that has never started": with(converged(3), listsAlso(guard.Peer{ID: 9, Learner: true})),
-		"a learner that runs elsewhere":    with(converged(3), listsAlso(guard.Peer{ID: 9, Name: "other", Learner: true})),
+		"a learner that has never started": with(converged(3), listsAlso(snapshot.Peer{ID: 9, Learner: true})),
+		"a learner that runs elsewhere":    with(converged(3), listsAlso(snapshot.Peer{ID: 9, Name: "other", Learner: true})),
 		"a full database":                  with(converged(3), databasesFull),
 		"the alarm NOSPACE":                with(converged(3), databasesFull, outOfSpace),
 		"NOSPACE fails each probe":         with(converged(3), databasesFull, outOfSpace, servesUnready(0, 1, 2), inParallel),
 		"a sidecar of a higher pod":        with(converged(3), servesUnready(2)),
-		"alarms that may not be read":      with(converged(3), func(o *Observed) { o.AlarmsRead = guard.No }),
+		"alarms that may not be read":      with(converged(3), func(o *Observed) { o.AlarmsRead = snapshot.No }),
 		"a recent election":                with(cooledDown, elected(2)),
 		"maxUnavailable 2":                 with(converged(3), func(o *Observed) { o.Set.MaxUnavailable = 2 }),
 		"a short grace period":             with(converged(3), func(o *Observed) { o.Template.Grace = time.Second }),
 		"a name that stays wrong":          with(converged(3), wrongName),
-		"a member that was replaced":       with(cooledDown, func(o *Observed) { o.Record.Members = map[int]guard.ID{0: 9, 1: 101, 2: 102} }),
+		"a member that was replaced":       with(cooledDown, func(o *Observed) { o.Record.Members = map[int]snapshot.ID{0: 9, 1: 101, 2: 102} }),
 		"a step that an alarm keeps open":  with(cooledDown, outOfSpace),
 	} {
-		if d := Next(with(o, evict(1))); d.Step != StepEvict {
+		if d := Next(with(o, evict(1))); d.Step != rollout.StepEvict {
 			t.Errorf("%s, a drain: %s", name, d)
 		}
 		if d := Next(with(o, restart(1))); d.Disruption() != InterruptsNothing {
@@ -80,7 +81,7 @@ func TestWhatCostsNeitherAVoteNorDataHoldsARestartAndNoDrain(t *testing.T) {
 // Case SS-52 in test/cases.
 func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 	corrupt := func(o *Observed) {
-		o.Alarms = append(o.Alarms, guard.Alarm{Member: 100, Kind: guard.AlarmCorrupt, Text: "CORRUPT"})
+		o.Alarms = append(o.Alarms, snapshot.Alarm{Member: 100, Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"})
 	}
 	failedRehearsal := jobEnded(with(outdated(3), underOnDelete, rehearse), JobFailed)
 	for name, c := range map[string]struct {
@@ -88,7 +89,7 @@ func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 		says string
 	}{
 		"a learner in place of a voter":    {with(converged(5), becomesLearner(4)), "4 voters"},
-		"a voter that has never started":   {with(converged(3), listsAlso(guard.Peer{ID: 9})), "never started"},
+		"a voter that has never started":   {with(converged(3), listsAlso(snapshot.Peer{ID: 9})), "never started"},
 		"CORRUPT beside NOSPACE":           {with(converged(3), outOfSpace, corrupt), "CORRUPT"},
 		"the pod would not be created":     {with(converged(3), servesUnready(0)), "would not create it again while etcd-0"},
 		"a budget beside an unready pod":   {with(converged(3), servesUnready(2), func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
@@ -105,27 +106,27 @@ func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 // The pod has long waited for a node, so it has long been unready. But etcd has only just started in it.
 func TestADrainWaitsForTheFirstProbeOfAnotherPod(t *testing.T) {
 	o := with(converged(3), func(o *Observed) { o.Pods[2].Ready, o.Pods[2].Started, o.Limits.Cooldown = false, o.Now, 0 })
-	if _, d, waited := drained(o, 1, 5*time.Second); d.Step != StepEvict || waited != time.Minute {
+	if _, d, waited := drained(o, 1, 5*time.Second); d.Step != rollout.StepEvict || waited != time.Minute {
 		t.Errorf("after %s: %s", waited, d)
 	}
 }
 
 // Case SS-52 in test/cases.
 func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
-	held := func(hold LastMemberHold) Observed {
+	held := func(hold rollout.LastMemberHold) Observed {
 		return afterStep(with(outdated(3), updated(1, 2), underOnDelete, ledBy(2), func(o *Observed) { o.Schedule.LastMember = hold }), lostSettings)
 	}
-	untilApproval := held(LastMemberHold{Approval: true})
-	if _, d, waited := drained(untilApproval, 0, time.Minute); waited < time.Hour || d.Reason != ReasonLastMemberHeld {
+	untilApproval := held(rollout.LastMemberHold{Approval: true})
+	if _, d, waited := drained(untilApproval, 0, time.Minute); waited < time.Hour || d.Reason != rollout.ReasonLastMemberHeld {
 		t.Errorf("after %s: %s", waited, d)
 	}
 	if _, d, waited := drained(afterStep(untilApproval), 0, time.Minute); waited < time.Hour {
 		t.Errorf("once the status reports the settings, after %s: %s", waited, d)
 	}
-	if d := Next(with(untilApproval, evict(0), func(o *Observed) { o.LastMemberApproved = newRev })); d.Step != StepEvict {
+	if d := Next(with(untilApproval, evict(0), func(o *Observed) { o.LastMemberApproved = newRev })); d.Step != rollout.StepEvict {
 		t.Errorf("after the approval: %s", d)
 	}
-	if _, d, waited := drained(held(LastMemberHold{After: 90 * time.Minute}), 0, time.Minute); waited != 30*time.Minute {
+	if _, d, waited := drained(held(rollout.LastMemberHold{After: 90 * time.Minute}), 0, time.Minute); waited != 30*time.Minute {
 		t.Errorf("the others have run for an hour; after %s: %s", waited, d)
 	}
 }
@@ -133,23 +134,23 @@ func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
 // etcdroll's user of etcd may lack the permission to move the leadership, for example.
 // Case SS-52 in test/cases.
 func TestALeaderMoveThatFailsHoldsADrainOnlyIfNobodyCouldLead(t *testing.T) {
-	if _, d, waited := drained(converged(3), 0, 5*time.Second); d.Step != StepEvict || waited < 10*time.Second || waited > 30*time.Second {
+	if _, d, waited := drained(converged(3), 0, 5*time.Second); d.Step != rollout.StepEvict || waited < 10*time.Second || waited > 30*time.Second {
 		t.Errorf("after %s: %s", waited, d)
 	}
 	slow := converged(3)
 	for range 2 {
 		slow, _ = watched(afterStep(with(slow, evict(0)), ordinaryEvent), time.Minute)
 	}
-	if d := Next(with(slow, evict(0))); d.Step != StepEvict {
+	if d := Next(with(slow, evict(0))); d.Step != rollout.StepEvict {
 		t.Errorf("the third request of a tool that asks once a minute: %s", d)
 	}
 	halted, _ := watched(with(outdated(3), ledBy(2)), 10*time.Minute)
-	if d := Next(with(halted, later(24*time.Hour), evict(2))); halted.Status.Reason != ReasonLeaderMoveFailed || d.Step != StepEvict {
+	if d := Next(with(halted, later(24*time.Hour), evict(2))); halted.Status.Reason != rollout.ReasonLeaderMoveFailed || d.Step != rollout.StepEvict {
 		t.Errorf("a day after the halt %s: %s", halted.Status.Reason, d)
 	}
 	tried := afterStep(afterStep(with(converged(3), evict(0)), later(10*time.Second)), later(10*time.Second))
 	apart := func(o *Observed) {
-		o.Members[1].ActivePeers, o.Members[2].ActivePeers = []guard.ID{100}, []guard.ID{100}
+		o.Members[1].ActivePeers, o.Members[2].ActivePeers = []snapshot.ID{100}, []snapshot.ID{100}
 	}
 	if d := Next(with(tried, apart)); d.Disruption() != InterruptsNothing {
 		t.Errorf("the followers are not connected: %s", d)
@@ -176,7 +177,7 @@ func heldInFirstStep(t *testing.T, request func(int) func(*Observed), pods ...in
 func TestADrainThatAStepHasHeldGoesBeforeTheNextMember(t *testing.T) {
 	// The tool was last refused just before the cool-down ended, and pauses for a minute.
 	o, stepped := watched(heldInFirstStep(t, evict, 0), 100*time.Second)
-	if d := Next(with(o, evict(0))); stepped || d.Step != StepEvict || o.Status.Phase != PhaseRolling {
+	if d := Next(with(o, evict(0))); stepped || d.Step != rollout.StepEvict || o.Status.Phase != rollout.PhaseRolling {
 		t.Fatalf("%+v: %s", o.Status, d)
 	}
 	o = afterStep(with(o, evict(0)), ordinaryEvent, later(10*time.Second), recreated(0, 0))
@@ -221,7 +222,7 @@ func TestARolloutWaitsForNoDrainThatItWouldNotHelp(t *testing.T) {
 		"the placement changes":          with(heldInFirstStep(t, evict, 0), movesToNewPool),
 		"the command restart has asked":  heldInFirstStep(t, restart, 0),
 	} {
-		if o.Pods[1].Trouble != guard.NoTrouble {
+		if o.Pods[1].Trouble != snapshot.NoTrouble {
 			o.Record.Step = nil
 		}
 		if o, stepped := watched(o, 40*time.Second); !stepped {
@@ -249,7 +250,7 @@ func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
 		"the function is blind":         {with(converged(5), recreated(2, 0), withProbes, blind), false},
 		"the pod gets the new template": {with(getsTemplate, updated(2), recreated(2, 0)), false},
 	} {
-		if d := Next(with(c.o, evict(1))); (d.Step == StepEvict) != c.goes {
+		if d := Next(with(c.o, evict(1))); (d.Step == rollout.StepEvict) != c.goes {
 			t.Errorf("%s: %s", name, d)
 		}
 		if d := Next(with(c.o, restart(1))); d.Disruption() != InterruptsNothing {

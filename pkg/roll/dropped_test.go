@@ -5,14 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // replacedByATool drops all annotations, and lets the trigger tell what was in them.
 func replacedByATool(o *Observed) {
 	o.Intent = Intent{Kind: Check, Dropped: o.AtStake()}
 	o.Intent.Dropped.ID = "17"
-	o.Record, o.Status, o.Paused = Record{}, Status{}, false
+	o.Record, o.Status, o.Paused = rollout.Record{}, rollout.Status{}, false
 }
 
 // restoredFromABackup gives the StatefulSet another UID, and leaves it the annotations.
@@ -22,10 +23,10 @@ func restoredFromABackup(o *Observed) { o.Set.UID = "set-2" }
 func settled(o Observed) (_ Observed, warnings []string) {
 	for range 4 {
 		d := Next(o)
-		if d.Write == nil || d.Step != StepNote && d.Step != StepLock {
+		if d.Write == nil || d.Step != rollout.StepNote && d.Step != rollout.StepLock {
 			break
 		}
-		if d.Reason == ReasonRecordLost || d.Outcome == Halted {
+		if d.Reason == rollout.ReasonRecordLost || d.Outcome == Halted {
 			warnings = append(warnings, d.Message)
 		}
 		o = with(o, written(d))
@@ -41,27 +42,27 @@ func TestDroppedAnnotationsEndNoStopInSilence(t *testing.T) {
 	staleStatus := func(o *Observed) { o.Set.Generation++ }
 	for name, c := range map[string]struct {
 		o       Observed
-		halt    Reason
+		halt    rollout.Reason
 		warning string
 	}{
-		"a pause":                           {with(paused, replacedByATool), ReasonRecordLost, "the pause"},
-		"a pause, and the lock":             {with(paused, replacedByATool, partitionSet(0)), ReasonRecordLost, "the pause"},
-		"a pause, with another template":    {with(paused, replacedByATool, newTemplate("etcd-3")), ReasonRecordLost, "the pause"},
-		"a pause, with orphaned pods":       {with(paused, replacedByATool, recreated), ReasonRecordLost, "the pause"},
-		"the halt that stands for a pause":  {with(afterStep(with(paused, replacedByATool)), replacedByATool), ReasonRecordLost, "the pause"},
+		"a pause":                           {with(paused, replacedByATool), rollout.ReasonRecordLost, "the pause"},
+		"a pause, and the lock":             {with(paused, replacedByATool, partitionSet(0)), rollout.ReasonRecordLost, "the pause"},
+		"a pause, with another template":    {with(paused, replacedByATool, newTemplate("etcd-3")), rollout.ReasonRecordLost, "the pause"},
+		"a pause, with orphaned pods":       {with(paused, replacedByATool, recreated), rollout.ReasonRecordLost, "the pause"},
+		"the halt that stands for a pause":  {with(afterStep(with(paused, replacedByATool)), replacedByATool), rollout.ReasonRecordLost, "the pause"},
 		"a pause of an idle StatefulSet":    {with(converged(3), pause, replacedByATool), "", "to pause again"},
 		"a pause that the manifest has too": {with(paused, replacedByATool, pause), "", ""},
-		"a halt":                            {with(halted, replacedByATool), ReasonNotReady, "stays halted"},
-		"a halt, with orphaned pods":        {with(halted, restoredFromABackup), ReasonNotReady, "stays halted"},
+		"a halt":                            {with(halted, replacedByATool), rollout.ReasonNotReady, "stays halted"},
+		"a halt, with orphaned pods":        {with(halted, restoredFromABackup), rollout.ReasonNotReady, "stays halted"},
 		"a halt, with another template":     {with(halted, replacedByATool, newTemplate(oldRev)), "", ""},
 		"nothing at stake":                  {with(onePodReplaced(), replacedByATool), "", ""},
 		"a halt, told before the status is current": {
 			with(afterStep(with(halted, replacedByATool, staleStatus, partitionSet(2))), func(o *Observed) {
 				o.Set.ObservedGeneration, o.Intent = o.Set.Generation, Intent{Kind: Hint}
-			}), ReasonNotReady, "stays halted",
+			}), rollout.ReasonNotReady, "stays halted",
 		},
 		"the trigger cannot tell": {
-			with(outdated(3), func(o *Observed) { o.Intent.Dropped = Dropped{ID: "1", UID: o.Set.UID, Unknown: true} }), "", "a pause or a halt is lost",
+			with(outdated(3), func(o *Observed) { o.Intent.Dropped = rollout.Dropped{ID: "1", UID: o.Set.UID, Unknown: true} }), "", "a pause or a halt is lost",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,7 +90,7 @@ func TestNoHaltHasTheIDOfOneInADroppedRecord(t *testing.T) {
 
 func TestARestoredStatefulSetHasNoRolloutWithoutARevisionInItsHistory(t *testing.T) {
 	o := with(outdated(3), newTemplate(""))
-	o.Record = Record{UID: o.Set.UID, Seq: 1, Stops: []Stop{{Phase: PhaseBlocked, From: noon}}}
+	o.Record = rollout.Record{UID: o.Set.UID, Seq: 1, Stops: []rollout.Stop{{Phase: rollout.PhaseBlocked, From: noon}}}
 	if history := afterStep(with(o, newTemplate(newRev))).Record.History; len(history) > 0 {
 		t.Errorf("history %+v", history)
 	}
@@ -101,7 +102,7 @@ func TestALateEventDoesNotRepeatAHaltThatWasResumed(t *testing.T) {
 	o.Intent = Intent{Kind: Resume, HaltID: o.Status.HaltID}
 	o = afterStep(o)
 	o.Intent = told.Intent
-	if d := Next(o); d.Step != StepReplace {
+	if d := Next(o); d.Step != rollout.StepReplace {
 		t.Errorf("the repeated event gives %s: %s", d.Reason, d.Message)
 	}
 }
@@ -110,7 +111,7 @@ func TestALateEventDoesNotRepeatAHaltThatWasResumed(t *testing.T) {
 func TestAHookThatMayBeOwedRunsAgain(t *testing.T) {
 	halfDone := afterStep(with(onePodReplaced(), hookAfterEach, later(time.Hour)))
 	lastPod := with(afterStep(with(outdated(3), hookAfterEach)), updated(0, 1, 2), partitionSet(3), newRevisionIsCurrent)
-	untold := func(o *Observed) { o.Intent.Dropped = Dropped{} }
+	untold := func(o *Observed) { o.Intent.Dropped = rollout.Dropped{} }
 	for name, c := range map[string]struct {
 		o    Observed
 		runs bool
@@ -123,7 +124,7 @@ func TestAHookThatMayBeOwedRunsAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o, _ := settled(c.o)
 			d := Next(o)
-			if runs := d.Job != nil && d.Job.Kind == JobAfterEach; runs != c.runs {
+			if runs := d.Job != nil && d.Job.Kind == rollout.JobAfterEach; runs != c.runs {
 				t.Errorf("%s: %s", d.Reason, d.Message)
 			}
 		})
@@ -131,8 +132,8 @@ func TestAHookThatMayBeOwedRunsAgain(t *testing.T) {
 }
 
 func TestARestoreWithoutPodsWarnsOfARefusedTemplate(t *testing.T) {
-	refused := afterStep(with(outdated(3), func(o *Observed) { o.Template.Data = guard.Ephemeral }))
-	allStart := func(o *Observed) { updated(0, 1, 2)(o); newRevisionIsCurrent(o); o.Template.Data = guard.Persistent }
+	refused := afterStep(with(outdated(3), func(o *Observed) { o.Template.Data = snapshot.Ephemeral }))
+	allStart := func(o *Observed) { updated(0, 1, 2)(o); newRevisionIsCurrent(o); o.Template.Data = snapshot.Persistent }
 	o, warnings := settled(with(refused, restoredFromABackup, allStart))
 	if len(warnings) != 1 || !strings.Contains(warnings[0], "had refused (DataNotPersistent)") || !strings.Contains(warnings[0], "revision "+oldRev) {
 		t.Errorf("warnings %q", warnings)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -31,7 +33,7 @@ func recreated(i int, ready time.Duration) func(*Observed) {
 func TestAPauseDuringAStepDoesNotRefuseEvictions(t *testing.T) {
 	o := with(afterStep(with(onePodReplaced(), func(o *Observed) { o.Paused = true })), later(time.Hour), evict(1))
 	unprobed := with(o, func(o *Observed) { o.Probed, o.Members = false, nil })
-	if first, then := Next(unprobed), Next(o); o.Record.Step == nil || first.Needs != Members || then.Step != StepEvict {
+	if first, then := Next(unprobed), Next(o); o.Record.Step == nil || first.Needs != Members || then.Step != rollout.StepEvict {
 		t.Errorf("first %s, then %s", first, then)
 	}
 }
@@ -42,68 +44,68 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 	allowDowntime := func(o *Observed) { o.Limits.AllowDowntime = true }
 	withoutQuorum := func(o *Observed) { // what the members say when one of two is down
 		for i := range o.Members {
-			o.Members[i].Leader, o.Members[i].Read = 0, guard.No
+			o.Members[i].Leader, o.Members[i].Read = 0, snapshot.No
 		}
-		o.Commit, o.AlarmsRead = 0, guard.Unknown
+		o.Commit, o.AlarmsRead = 0, snapshot.Unknown
 	}
-	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 }
 	cutOff := func(i int) func(*Observed) {
-		return func(o *Observed) { o.Members[i].Leader, o.Members[i].Read = 0, guard.No }
+		return func(o *Observed) { o.Members[i].Leader, o.Members[i].Read = 0, snapshot.No }
 	}
-	learner := func(o *Observed) { o.Members[4].Learner, o.Members[4].Read = true, guard.No }
+	learner := func(o *Observed) { o.Members[4].Learner, o.Members[4].Read = true, snapshot.No }
 	cases := []struct {
 		name string
 		o    Observed
-		pod  int      // to evict
-		step StepKind // NoStep: refused
+		pod  int              // to evict
+		step rollout.StepKind // NoStep: refused
 	}{
-		{"a follower may go at once", converged(3), 2, StepEvict},
-		{"a leader hands over first", converged(3), 0, StepMove},
-		{"while another member is down, no pod may be evicted", with(converged(3), down(1)), 2, NoStep},
-		{"while another member is behind, no pod may be evicted", with(converged(3), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, NoStep},
-		{"the next one waits for the cool-down of the last one", with(converged(3), recreated(1, 10*time.Second)), 2, NoStep},
-		{"a member that is down may go, because the others have a quorum", with(converged(3), down(2)), 2, StepEvict},
-		{"a member that is down must stay if the quorum needs it", with(converged(3), down(1), down(2)), 2, NoStep},
-		{"one of two members that are down may go if three are left", with(converged(5), down(3), down(4)), 4, StepEvict},
-		{"one of two members that are cut off may go if three are left", with(converged(5), cutOff(3), cutOff(4)), 4, StepEvict},
-		{"a member that is cut off does not wait for a cool-down", with(converged(3), recreated(1, 10*time.Second), cutOff(2)), 2, StepEvict},
-		{"a learner may go", with(converged(5), learner), 4, StepEvict},
-		{"one lost answer does not show that a member is no voter", with(converged(5), down(3), silent(4)), 4, NoStep},
-		{"nor does it in a pod whose sidecar fails", with(converged(5), down(3), down(4), func(o *Observed) { o.Pods[4].SidecarFails = true }), 4, NoStep},
-		{"a member that is down stays while the quorum is behind", with(converged(3), down(2), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, NoStep},
-		{"a voter stays while one of five is down", with(converged(5), down(3)), 4, NoStep},
-		{"a member that is down stays while the others name it as their leader", with(converged(3), down(0)), 0, NoStep},
+		{"a follower may go at once", converged(3), 2, rollout.StepEvict},
+		{"a leader hands over first", converged(3), 0, rollout.StepMove},
+		{"while another member is down, no pod may be evicted", with(converged(3), down(1)), 2, rollout.NoStep},
+		{"while another member is behind, no pod may be evicted", with(converged(3), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, rollout.NoStep},
+		{"the next one waits for the cool-down of the last one", with(converged(3), recreated(1, 10*time.Second)), 2, rollout.NoStep},
+		{"a member that is down may go, because the others have a quorum", with(converged(3), down(2)), 2, rollout.StepEvict},
+		{"a member that is down must stay if the quorum needs it", with(converged(3), down(1), down(2)), 2, rollout.NoStep},
+		{"one of two members that are down may go if three are left", with(converged(5), down(3), down(4)), 4, rollout.StepEvict},
+		{"one of two members that are cut off may go if three are left", with(converged(5), cutOff(3), cutOff(4)), 4, rollout.StepEvict},
+		{"a member that is cut off does not wait for a cool-down", with(converged(3), recreated(1, 10*time.Second), cutOff(2)), 2, rollout.StepEvict},
+		{"a learner may go", with(converged(5), learner), 4, rollout.StepEvict},
+		{"one lost answer does not show that a member is no voter", with(converged(5), down(3), silent(4)), 4, rollout.NoStep},
+		{"nor does it in a pod whose sidecar fails", with(converged(5), down(3), down(4), func(o *Observed) { o.Pods[4].SidecarFails = true }), 4, rollout.NoStep},
+		{"a member that is down stays while the quorum is behind", with(converged(3), down(2), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, rollout.NoStep},
+		{"a voter stays while one of five is down", with(converged(5), down(3)), 4, rollout.NoStep},
+		{"a member that is down stays while the others name it as their leader", with(converged(3), down(0)), 0, rollout.NoStep},
 		{"a budget that allows none is respected before the leadership moves", with(converged(3), func(o *Observed) {
-			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "strict"}
-		}), 0, NoStep},
-		{"one of two members stays", converged(2), 1, NoStep},
-		{"one of two members may go with allowDowntime", with(converged(2), allowDowntime), 1, StepEvict},
-		{"one of two members stays if the other is down", with(converged(2), down(1), withoutQuorum), 1, NoStep},
-		{"a member that is down may go with allowDowntime, although the other one has no quorum", with(converged(2), allowDowntime, down(1), withoutQuorum), 1, StepEvict},
-		{"the healthy one of two members stays while the other is down", with(converged(2), allowDowntime, down(1), withoutQuorum), 0, NoStep},
-		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, StepEvict},
-		{"the only member stays", converged(1), 0, NoStep},
-		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict},
+			o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Name: "strict"}
+		}), 0, rollout.NoStep},
+		{"one of two members stays", converged(2), 1, rollout.NoStep},
+		{"one of two members may go with allowDowntime", with(converged(2), allowDowntime), 1, rollout.StepEvict},
+		{"one of two members stays if the other is down", with(converged(2), down(1), withoutQuorum), 1, rollout.NoStep},
+		{"a member that is down may go with allowDowntime, although the other one has no quorum", with(converged(2), allowDowntime, down(1), withoutQuorum), 1, rollout.StepEvict},
+		{"the healthy one of two members stays while the other is down", with(converged(2), allowDowntime, down(1), withoutQuorum), 0, rollout.NoStep},
+		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, rollout.StepEvict},
+		{"the only member stays", converged(1), 0, rollout.NoStep},
+		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, rollout.StepEvict},
 
-		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict},
+		{"before a rollout has begun, a drain comes first", outdated(3), 1, rollout.StepEvict},
 		{"a halted rollout does not stop a drain", with(outdated(3), func(o *Observed) {
-			o.Status = Status{Phase: PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
-		}), 1, StepEvict},
-		{"a paused rollout does not stop a drain", with(outdated(3), func(o *Observed) { o.Paused = true }), 1, StepEvict},
-		{"an updated pod may go, and gets the old version again, as long as other members run it", with(outdated(3), updated(1, 2)), 2, StepEvict},
-		{"with OnDelete, Kubernetes always creates pods on the new revision", with(outdated(3), updated(2), onDelete), 2, StepEvict},
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
+		}), 1, rollout.StepEvict},
+		{"a paused rollout does not stop a drain", with(outdated(3), func(o *Observed) { o.Paused = true }), 1, rollout.StepEvict},
+		{"an updated pod may go, and gets the old version again, as long as other members run it", with(outdated(3), updated(1, 2)), 2, rollout.StepEvict},
+		{"with OnDelete, Kubernetes always creates pods on the new revision", with(outdated(3), updated(2), onDelete), 2, rollout.StepEvict},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			o := with(c.o, evict(c.pod))
 			d := Next(o)
-			if d.Step == StepNote && d.Write.Record.Doubt != nil && d.Write.Record.Eviction == nil && d.Write.Status == o.Status {
+			if d.Step == rollout.StepNote && d.Write.Record.Doubt != nil && d.Write.Record.Eviction == nil && d.Write.Status == o.Status {
 				d = Next(with(o, written(d))) // the first refusal notes a sick member
 			}
 			if d.Step != c.step || !golden.Matches(t, "", d.Message) || d.Pod != c.pod {
 				t.Fatalf("step %q for pod %d (rule %q): %s", d.Step, d.Pod, d.Rule, d)
 			}
-			if c.step == NoStep {
+			if c.step == rollout.NoStep {
 				if d.Write != nil || d.Outcome != Blocked {
 					t.Errorf("a refusal must write nothing: %s", d)
 				}
@@ -138,12 +140,12 @@ func TestTheLeadershipMovesToAMemberWhoseNodeIsNotDrained(t *testing.T) {
 func TestAnEvictionOfTheLeaderFromTheRequestToTheEnd(t *testing.T) {
 	idle := converged(3)
 	o := afterStep(with(idle, evict(0)), elected(2))
-	if d := Next(with(o, later(time.Second))); d.Write != nil || d.Reason != ReasonMovingLeader {
+	if d := Next(with(o, later(time.Second))); d.Write != nil || d.Reason != rollout.ReasonMovingLeader {
 		t.Fatalf("a second after the leader has moved: %s", d)
 	}
 	o = with(o, later(pastMoveCooldown))
 	allowed := Next(o)
-	if allowed.Step != StepEvict || allowed.Write.Record.Eviction.AllowedRequest != "request-1" || allowed.Write.Record.LeaderMoves != 1 || allowed.Write.Record.UnplannedElections != 0 {
+	if allowed.Step != rollout.StepEvict || allowed.Write.Record.Eviction.AllowedRequest != "request-1" || allowed.Write.Record.LeaderMoves != 1 || allowed.Write.Record.UnplannedElections != 0 {
 		t.Fatalf("six seconds after the leader has moved: %s", allowed)
 	}
 	o = with(o, written(allowed), ordinaryEvent, later(time.Second), terminating(0))
@@ -166,10 +168,10 @@ func TestOnlyOnePodMayBeEvictedAtATime(t *testing.T) {
 	if d := Next(with(o, evict(1))); d.Outcome != Blocked || !golden.Matches(t, "being evicted", d.Message) {
 		t.Errorf("another request: %s", d)
 	}
-	if d := Next(with(o, ordinaryEvent, newTemplate("etcd-c"))); d.Write != nil || d.Reason != ReasonEvicting {
+	if d := Next(with(o, ordinaryEvent, newTemplate("etcd-c"))); d.Write != nil || d.Reason != rollout.ReasonEvicting {
 		t.Errorf("a new template: %s", d)
 	}
-	if d := Next(with(o, ordinaryEvent, partitionSet(0))); d.Step != StepLock || d.Write.Record.Eviction == nil {
+	if d := Next(with(o, ordinaryEvent, partitionSet(0))); d.Step != rollout.StepLock || d.Write.Record.Eviction == nil {
 		t.Errorf("another tool unlocks the StatefulSet: %s", d)
 	}
 	if d := Next(with(o, evict(1), missing(2))); d.Outcome != Blocked || !golden.Matches(t, "gone", d.Message) {
@@ -180,14 +182,14 @@ func TestOnlyOnePodMayBeEvictedAtATime(t *testing.T) {
 // A person resumes a halted rollout by an event, which comes only once.
 func TestAResumeIsNotLostDuringAnEviction(t *testing.T) {
 	o := with(outdated(3), evict(1))
-	o.Status = Status{Phase: PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
+	o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
 	o = afterStep(o) // allows the eviction
 	o.Intent = Intent{Kind: Resume, HaltID: "h"}
 	resumed := Next(o)
-	if resumed.Step != StepResume {
+	if resumed.Step != rollout.StepResume {
 		t.Fatalf("the resume: %s", resumed)
 	}
-	if d := Next(with(o, written(resumed), ordinaryEvent)); d.Write != nil || d.Reason != ReasonEvicting {
+	if d := Next(with(o, written(resumed), ordinaryEvent)); d.Write != nil || d.Reason != rollout.ReasonEvicting {
 		t.Errorf("afterwards: %s", d)
 	}
 }
@@ -201,7 +203,7 @@ func TestAfterADrainTheLastRolloutStaysFinished(t *testing.T) {
 			member := converged(3).Members[2]
 			o = afterStep(o, ordinaryEvent, later(2*time.Hour), recreated(2, time.Hour))
 			o.Pods[2].Ready, o.Members[2] = true, member
-			o.AlarmsRead, o.Alarms = guard.Yes, []guard.Alarm{{Member: member.ID, Kind: guard.AlarmCorrupt, Text: "CORRUPT"}}
+			o.AlarmsRead, o.Alarms = snapshot.Yes, []snapshot.Alarm{{Member: member.ID, Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"}}
 			d := Next(o)
 			if d.Outcome != Blocked || d.Write == nil || d.Write.Status.ConvergedRevision != newRev {
 				t.Errorf("an alarm after the drain: %s", d)
@@ -224,7 +226,7 @@ func TestAPermissionToEvictEndsAfter15Seconds(t *testing.T) {
 	if d.Outcome != Converged || d.Write.Record.Eviction != nil || d.Write.Status != idle.Status {
 		t.Fatalf("after 15 s: %s", d)
 	}
-	if d := Next(with(o, written(d), evict(2))); d.Step != StepEvict {
+	if d := Next(with(o, written(d), evict(2))); d.Step != rollout.StepEvict {
 		t.Errorf("the next drain: %s", d)
 	}
 }
@@ -234,7 +236,7 @@ func TestAPermissionToEvictEndsAfter15Seconds(t *testing.T) {
 func TestEachRequestGetsItsOwnPermission(t *testing.T) {
 	o := afterStep(with(converged(3), evict(2)), later(5*time.Second))
 	o.Intent.Request = "request-2"
-	if d := Next(o); d.Step != StepEvict || d.Write.Record.Eviction.AllowedRequest != "request-2" {
+	if d := Next(o); d.Step != rollout.StepEvict || d.Write.Record.Eviction.AllowedRequest != "request-2" {
 		t.Errorf("the second request: %s", d)
 	}
 	if d := Next(with(o, down(1))); d.Outcome != Blocked || d.Write.Record.Eviction.AllowedRequest != "request-1" {
@@ -259,9 +261,9 @@ func TestTheLastPodOfARolloutMayLeaveABrokenNode(t *testing.T) {
 		t.Errorf("while the pod is terminating: %s", d)
 	}
 	o = with(o, recreated(0, 0), func(o *Observed) { o.Pods[0].Ready = false })
-	o.Status = Status{Phase: PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
+	o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
 	lock := Next(o)
-	if lock.Step != StepLock || lock.Write.Status.HaltID != "h" {
+	if lock.Step != rollout.StepLock || lock.Write.Status.HaltID != "h" {
 		t.Fatalf("when the new pod exists, a halted rollout stays halted: %s, status %+v", lock, lock.Write.Status)
 	}
 	healthy := converged(3)
@@ -284,7 +286,7 @@ func TestAnEvictedPodGetsNoTemplateThatNoPodRuns(t *testing.T) {
 // With allowDowntime, the only member may leave, and it must also get the new template.
 func TestTheOnlyMemberMayLeaveAtTheEndOfARollout(t *testing.T) {
 	o := with(outdated(1), updated(0), down(0), evict(0))
-	o.Limits.AllowDowntime, o.AlarmsRead = true, guard.Unknown
+	o.Limits.AllowDowntime, o.AlarmsRead = true, snapshot.Unknown
 	allowed := Next(o)
 	if w := allowed.Write; w == nil || !w.SetPartition || w.Partition != 0 {
 		t.Fatalf("the request: %s", allowed)
@@ -297,7 +299,7 @@ func TestTheOnlyMemberMayLeaveAtTheEndOfARollout(t *testing.T) {
 // The rollout has replaced etcd-2, but the new pod does not start on its node.
 func TestANewPodThatDoesNotStartMayLeaveItsNode(t *testing.T) {
 	o := with(newPodNotReady(), evict(2))
-	if d := Next(o); d.Step != StepEvict {
+	if d := Next(o); d.Step != rollout.StepEvict {
 		t.Errorf("while the new pod is not Ready: %s", d)
 	}
 	o.Pods[2].Ready = true
@@ -313,7 +315,7 @@ func TestADrainIsNoFailedAttempt(t *testing.T) {
 	o.Record.Attempts[2] = o.Limits.Attempts
 	o = with(o, ordinaryEvent, later(time.Minute), recreated(2, time.Minute))
 	o.Pods[2].Revision = oldRev
-	if d := Next(o); d.Step != StepReplace || d.Pod != 2 {
+	if d := Next(o); d.Step != rollout.StepReplace || d.Pod != 2 {
 		t.Errorf("after the drain: %s", d)
 	}
 }
@@ -321,7 +323,7 @@ func TestADrainIsNoFailedAttempt(t *testing.T) {
 // The volume of etcd-2 exists only on the drained node, so the new pod stays Pending.
 func TestAVolumeThatCannotLeaveItsNodeStopsFurtherEvictions(t *testing.T) {
 	o := afterStep(with(converged(3), evict(2)), later(time.Minute), recreated(2, 0), down(2))
-	o.Pods[2].Trouble, o.Pods[2].Detail = guard.Unschedulable, "Unschedulable: node(s) didn't match PersistentVolume's node affinity"
+	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.Unschedulable, "Unschedulable: node(s) didn't match PersistentVolume's node affinity"
 	for name, event := range map[string]func(*Observed){"the next drain": evict(1), "an ordinary event": ordinaryEvent} {
 		d := Next(with(o, event))
 		if d.Outcome != Blocked || !strings.Contains(d.Message, "PersistentVolume's node affinity") {
@@ -349,7 +351,7 @@ func TestANodeThatDiesDuringAnEvictionStopsFurtherEvictions(t *testing.T) {
 // The user has approved a template and then reverted it. So the approval is old, but nothing needs one.
 func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 	o := afterStep(with(converged(3), evict(2)), later(pastReadyTimeout), recreated(2, 0), down(2), ordinaryEvent)
-	o.Approved, o.Pods[2].Trouble = oldRev, guard.Unschedulable
+	o.Approved, o.Pods[2].Trouble = oldRev, snapshot.Unschedulable
 	if d := Next(o); d.Outcome != Blocked || d.Write.Status.ConvergedRevision != newRev {
 		t.Errorf("want a report about the pod, and a rollout that stays finished: %s", d)
 	}
@@ -360,8 +362,8 @@ func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 func TestALaggingMemberHidesNoElectionFromItsRestart(t *testing.T) {
 	lags := func(o *Observed) { o.Members[1].Term-- }
 	watched := outdated(3)
-	watched.Record = Record{UID: watched.Set.UID, Seq: 1, Target: newRev, Term: watched.Members[0].Term}
-	if d := Next(with(watched, lags, restart(1))); d.Step != StepEvict {
+	watched.Record = rollout.Record{UID: watched.Set.UID, Seq: 1, Target: newRev, Term: watched.Members[0].Term}
+	if d := Next(with(watched, lags, restart(1))); d.Step != rollout.StepEvict {
 		t.Errorf("without an election, a member that lags may restart: %s", d)
 	}
 	if d := Next(with(watched, elected(2), lags, restart(1))); d.Outcome != Blocked || !strings.Contains(d.Message, string(guard.NoRecentElection)) {

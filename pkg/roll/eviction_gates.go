@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -32,7 +33,7 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	if blind {
 		s = onTrust(s)
 	}
-	plan := guard.Plan{Pod: index, PodBroken: true, Evicts: true}
+	plan := snapshot.Plan{Pod: index, PodBroken: true, Evicts: true}
 	takesNothing := v.o.isNoVoter(index) && guard.JudgeGate(guard.QuorumRemains, s, plan).Passed
 	if takesNothing {
 		plan = plan.Despite(v.o.podsWhere(func(i int) bool { return i != index && !serves(s.Member(i)) })...)
@@ -71,7 +72,7 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 //
 // A blind function knows a member's health only from its time in a Ready pod, and an untried template can fail on each pod
 // that has just got it. So both wait for all.
-func onceAQuorumHasSettled(verdict guard.Verdict, s guard.Snapshot, plan guard.Plan) guard.Verdict {
+func onceAQuorumHasSettled(verdict guard.Verdict, s snapshot.Snapshot, plan snapshot.Plan) guard.Verdict {
 	staying := lookup.Indexes(len(s.Pods), func(i int) bool { return i != plan.Pod })
 	slices.SortStableFunc(staying, func(a, b int) int { return cmp.Compare(guard.ReadyFor(s, b), guard.ReadyFor(s, a)) })
 	spare := staying[min(quorum.OfPods(s.Set.Replicas), len(staying)):]
@@ -94,17 +95,17 @@ func onceAQuorumHasSettled(verdict guard.Verdict, s guard.Snapshot, plan guard.P
 }
 
 // withoutHarmless removes from the snapshot what the gates of a drain would object to, although it costs neither a vote nor data.
-func withoutHarmless(s guard.Snapshot, getsTarget bool) guard.Snapshot {
+func withoutHarmless(s snapshot.Snapshot, getsTarget bool) snapshot.Snapshot {
 	// A learner has no vote. One that stands in for a voter leaves fewer voters than pods, which MembershipMatches finds.
 	s.Members = slices.Clone(s.Members)
 	for i, m := range s.Members {
-		s.Members[i].Peers = slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner && p.ID != m.ID })
+		s.Members[i].Peers = slices.DeleteFunc(slices.Clone(m.Peers), func(p snapshot.Peer) bool { return p.Learner && p.ID != m.ID })
 	}
 	// A member that a person has replaced during a rollout votes like any other.
 	s.Baseline.Members = nil
 	// Only an alarm that was read can put the data in doubt, and a full database does not.
-	s.AlarmsRead = guard.Yes
-	s.Alarms = slices.DeleteFunc(slices.Clone(s.Alarms), func(a guard.Alarm) bool { return !isAboutData(a) })
+	s.AlarmsRead = snapshot.Yes
+	s.Alarms = slices.DeleteFunc(slices.Clone(s.Alarms), func(a snapshot.Alarm) bool { return !isAboutData(a) })
 	// etcd survives being killed. But a new template with too short a grace period is refused, and stays so.
 	if !getsTarget {
 		s.Limits.MinGrace = 0
@@ -115,18 +116,18 @@ func withoutHarmless(s guard.Snapshot, getsTarget bool) guard.Snapshot {
 // withBudget asks the PodDisruptionBudgets, whichever other gates are left out. Kubernetes would refuse the eviction
 // itself, but only after the leadership has moved in vain.
 func (v *view) withBudget(verdict guard.Verdict, index int) guard.Verdict {
-	budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index, Evicts: true})
+	budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, snapshot.Plan{Pod: index, Evicts: true})
 	return append(verdict.Without(guard.DisruptionAllowed), budget)
 }
 
 // afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.
-func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
+func (v *view) afterEviction(index int) (s snapshot.Snapshot, revision string) {
 	s = v.o.Snapshot
 	switch r := v.o.Returning; {
 	case v.o.RecreatesWithNewTemplate() || v.wouldGetUnusedRevision(): // for the second, allowEviction unlocks the StatefulSet
 		return s, v.target()
 	case r != nil && r.Index == index:
-		s.Template, s.Successors = r.Template, make([]guard.Successor, index+1)
+		s.Template, s.Successors = r.Template, make([]snapshot.Successor, index+1)
 		s.Successors[index] = r.Successor
 		return s, s.Set.CurrentRevision
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // These helpers build a cluster and describe what happens to it. Functions of the type
@@ -30,28 +30,28 @@ const (
 )
 
 // memberID is the id of member i.
-func memberID(i int) guard.ID { return guard.ID(100 + i) }
+func memberID(i int) snapshot.ID { return snapshot.ID(100 + i) }
 
 // memberIndex is the reverse of memberID.
-func memberIndex(id guard.ID) int { return int(id - 100) }
+func memberIndex(id snapshot.ID) int { return int(id - 100) }
 
 // member is the healthy member i of n. Member 0 leads.
-func member(i, n int) guard.Member {
-	m := guard.Member{
+func member(i, n int) snapshot.Member {
+	m := snapshot.Member{
 		Reached: true, ID: memberID(i), Cluster: 7, Leader: memberID(0), Term: 5,
-		Version: "3.6.16", Read: guard.Yes, ReadTook: time.Millisecond,
-		First: guard.Sample{Applied: 1000, Revision: 900}, Last: guard.Sample{Applied: 1000, Revision: 900},
+		Version: "3.6.16", Read: snapshot.Yes, ReadTook: time.Millisecond,
+		First: snapshot.Sample{Applied: 1000, Revision: 900}, Last: snapshot.Sample{Applied: 1000, Revision: 900},
 		DBSize: 1 << 20, Quota: 2 << 30,
 	}
 	for j := range n {
-		m.Peers = append(m.Peers, guard.Peer{ID: memberID(j), Name: "etcd-" + strconv.Itoa(j)})
+		m.Peers = append(m.Peers, snapshot.Peer{ID: memberID(j), Name: "etcd-" + strconv.Itoa(j)})
 	}
 	return m
 }
 
 // pod is a healthy pod that has been Ready for an hour.
-func pod(i int, revision string) guard.Pod {
-	return guard.Pod{
+func pod(i int, revision string) snapshot.Pod {
+	return snapshot.Pod{
 		Exists: true, Owned: true, UID: "pod-" + strconv.Itoa(i), Revision: revision, Ready: true,
 		ReadyChanged: noon.Add(-time.Hour), Started: noon.Add(-time.Hour), Created: noon.Add(-time.Hour), Node: "node-a",
 	}
@@ -61,18 +61,18 @@ func pod(i int, revision string) guard.Pod {
 // all pods are outdated. The StatefulSet is locked.
 func outdated(n int) Observed {
 	o := Observed{
-		Snapshot: guard.Snapshot{
-			Now: noon, Probed: true, Commit: 1000, AlarmsRead: guard.Yes, Auth: guard.No,
-			Budget:   guard.Budget{Read: guard.Yes},
-			Template: guard.Template{Data: guard.Persistent, Grace: 30 * time.Second, Version: "3.6.16"},
-			Limits:   guard.DefaultLimits(),
-			Set: guard.Set{
+		Snapshot: snapshot.Snapshot{
+			Now: noon, Probed: true, Commit: 1000, AlarmsRead: snapshot.Yes, Auth: snapshot.No,
+			Budget:   snapshot.Budget{Read: snapshot.Yes},
+			Template: snapshot.Template{Data: snapshot.Persistent, Grace: 30 * time.Second, Version: "3.6.16"},
+			Limits:   snapshot.DefaultLimits(),
+			Set: snapshot.Set{
 				Namespace: "db", Name: "etcd", UID: "set-1", Managed: true, Generation: 4, ObservedGeneration: 4,
-				Strategy: guard.RollingUpdate, Management: guard.OrderedReady, MaxUnavailable: 1,
+				Strategy: snapshot.RollingUpdate, Management: snapshot.OrderedReady, MaxUnavailable: 1,
 				Replicas: n, StatusReplicas: n, Partition: n, CurrentRevision: oldRev, UpdateRevision: newRev,
 			},
 		},
-		MayDelete: guard.Yes,
+		MayDelete: snapshot.Yes,
 
 		WhyNotCreated: "exceeded quota",
 	}
@@ -155,20 +155,20 @@ func later(t time.Duration) func(*Observed) { return func(o *Observed) { o.Now =
 func down(i int) func(*Observed) {
 	return func(o *Observed) {
 		o.Pods[i].Ready, o.Pods[i].ReadyChanged = false, o.Now
-		o.Members[i] = guard.Member{}
+		o.Members[i] = snapshot.Member{}
 	}
 }
 
 // silent makes member i not answer, although its pod is Ready.
 func silent(i int) func(*Observed) {
-	return func(o *Observed) { o.Members[i] = guard.Member{} }
+	return func(o *Observed) { o.Members[i] = snapshot.Member{} }
 }
 
 // missing removes pods. Kubernetes has not created them again.
 func missing(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
 		for _, i := range indexes {
-			o.Pods[i], o.Members[i] = guard.Pod{}, guard.Member{}
+			o.Pods[i], o.Members[i] = snapshot.Pod{}, snapshot.Member{}
 		}
 	}
 }
@@ -195,7 +195,7 @@ func newRevisionIsCurrent(o *Observed) { o.Set.CurrentRevision = newRev }
 
 // outOfSpace raises the alarm NOSPACE on member 1.
 func outOfSpace(o *Observed) {
-	o.Alarms = []guard.Alarm{{Member: memberID(1), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+	o.Alarms = []snapshot.Alarm{{Member: memberID(1), Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
 }
 
 func databasesFull(o *Observed) {
@@ -208,7 +208,7 @@ func databasesFull(o *Observed) {
 func forming(age time.Duration) Observed {
 	o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent, down(0), down(1), down(2))
 	for i := range o.Pods {
-		o.Pods[i].Trouble, o.Pods[i].Created = guard.CrashLoop, o.Now.Add(-age)
+		o.Pods[i].Trouble, o.Pods[i].Created = snapshot.CrashLoop, o.Now.Add(-age)
 	}
 	return o
 }

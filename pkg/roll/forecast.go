@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Forecast tells people how the rollout will go on. No decision depends on it.
 type Forecast struct {
-	Plan    guard.Plan    // the next step; its pod is -1 when no pod is outdated
+	Plan    snapshot.Plan // the next step; its pod is -1 when no pod is outdated
 	Verdict guard.Verdict // every gate, evaluated for that step
 	Order   []int         // indexes of the outdated pods, in the order of their replacement
 	Moves   int           // leader moves that are still to come; -1 when they cannot be predicted
@@ -37,12 +38,12 @@ func Predict(o Observed) Forecast {
 func simulate(o Observed) (order []int, moves int) {
 	o.Pods, o.Members = slices.Clone(o.Pods), slices.Clone(o.Members)
 	o.Probed = true
-	everyone := lookup.Map(o.Members, func(m guard.Member) guard.ID { return m.ID })
+	everyone := lookup.Map(o.Members, func(m snapshot.Member) snapshot.ID { return m.ID })
 	// Assume that every member that answers is healthy and connected, so that it can become the leader.
 	for i := range o.Members {
 		m := &o.Members[i]
 		if m.Reached {
-			m.Learner, m.Read, m.Last.Applied = false, guard.Yes, max(o.Commit, m.Last.Applied)
+			m.Learner, m.Read, m.Last.Applied = false, snapshot.Yes, max(o.Commit, m.Last.Applied)
 			m.ActivePeers = everyone
 		}
 	}

@@ -8,7 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // FuzzNext checks that Next gives a decision for any observation, the same one each time,
@@ -53,11 +54,11 @@ func checkNext(t *rapid.T) {
 func TestATypoInReplicasTakesNoTime(t *testing.T) {
 	for _, partition := range []int{0, math.MaxInt32} {
 		o := with(converged(3), partitionSet(partition), newTemplate("etcd-c"))
-		o.Set.Replicas, o.Set.Management = math.MaxInt32, guard.Parallel
+		o.Set.Replicas, o.Set.Management = math.MaxInt32, snapshot.Parallel
 		began := time.Now()
 		d := Next(o)
 		Predict(o)
-		if took := time.Since(began); d.Reason != ReasonStatefulSetUnsupported || d.Disruption() > InterruptsNothing || took > time.Second {
+		if took := time.Since(began); d.Reason != rollout.ReasonStatefulSetUnsupported || d.Disruption() > InterruptsNothing || took > time.Second {
 			t.Errorf("partition %d: %s in %s", partition, d, took)
 		}
 	}
@@ -68,7 +69,7 @@ func TestATypoInReplicasTakesNoTime(t *testing.T) {
 func checkDisruption(t *rapid.T, o Observed, d Decision) {
 	s := o.Set
 	paused := o.NeedsPerson() && o.Intent.Kind != Evict // a pause does not stop evictions
-	unsupported := s.UpdateRevision == "" || s.Replicas < 1 || s.Replicas > guard.MaxReplicas
+	unsupported := s.UpdateRevision == "" || s.Replicas < 1 || s.Replicas > snapshot.MaxReplicas
 	if !s.Managed || s.Deleting || paused || o.ConfigProblem != nil || unsupported {
 		t.Fatalf("%s on %+v, paused %t, configuration %v", d, s, o.Paused, o.ConfigProblem)
 	}
@@ -82,7 +83,7 @@ func checkDisruption(t *rapid.T, o Observed, d Decision) {
 			}
 			continue
 		}
-		if countsAsUp(o, i, d) && m.Reached && m.Read == guard.Yes {
+		if countsAsUp(o, i, d) && m.Reached && m.Read == snapshot.Yes {
 			healthy++
 		} else if i != d.Pod && !bothAreDown(o, i, d.Pod) && !waitsForItsOnlyPeer(o, i, d.Pod) {
 			t.Fatalf("member %d is not healthy: %s", i, d)

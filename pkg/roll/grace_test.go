@@ -3,6 +3,8 @@ package roll
 import (
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // The default ready timeout is five minutes.
@@ -49,7 +51,7 @@ func goesOn(t *testing.T, when string, o Observed) Observed {
 	return o
 }
 
-func haltsWith(t *testing.T, reason Reason, o Observed) {
+func haltsWith(t *testing.T, reason rollout.Reason, o Observed) {
 	t.Helper()
 	if d := Next(o); d.Outcome != Halted || d.Reason != reason {
 		t.Errorf("want a halt with %s: %s", reason, d)
@@ -57,25 +59,25 @@ func haltsWith(t *testing.T, reason Reason, o Observed) {
 }
 
 func TestALongGracePeriodUsesUpNoneOfTheReadyTimeout(t *testing.T) {
-	asStep := func(kind StepKind) func(*Observed) { return func(o *Observed) { o.Record.Step.Kind = kind } }
+	asStep := func(kind rollout.StepKind) func(*Observed) { return func(o *Observed) { o.Record.Step.Kind = kind } }
 	for name, begun := range map[string]Observed{
 		"a replacement": afterStep(outdated(3)),
-		"a repair":      afterStep(outdated(3), asStep(StepRecover)),
-		"a deletion":    afterStep(outdated(3), asStep(StepDelete), partitionSet(3)),
+		"a repair":      afterStep(outdated(3), asStep(rollout.StepRecover)),
+		"a deletion":    afterStep(outdated(3), asStep(rollout.StepDelete), partitionSet(3)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			begun.WhyNotCreated = "a quota"
 			stopped := goesOn(t, "at the end of the grace period", with(begun, stopsSlowly(2), later(longGrace)))
-			haltsWith(t, ReasonPodStuckTerminating, with(stopped, later(pastReadyTimeout)))
+			haltsWith(t, rollout.ReasonPodStuckTerminating, with(stopped, later(pastReadyTimeout)))
 
 			gone := goesOn(t, "between the pods", with(stopped, missing(2)))
 			gone = goesOn(t, "while no pod is created", with(gone, later(4*time.Minute)))
-			haltsWith(t, ReasonPodNotRecreated, with(gone, later(61*time.Second)))
+			haltsWith(t, rollout.ReasonPodNotRecreated, with(gone, later(61*time.Second)))
 
 			for _, before := range []Observed{stopped, gone} {
 				starts := goesOn(t, "with the new pod", with(before, createdNow(2)))
 				starts = goesOn(t, "while it starts", with(starts, later(299*time.Second)))
-				haltsWith(t, ReasonNotReady, with(starts, later(time.Second)))
+				haltsWith(t, rollout.ReasonNotReady, with(starts, later(time.Second)))
 			}
 		})
 	}
@@ -99,7 +101,7 @@ func TestAPodThatIsCreatedAgainAndAgainMissesItsDeadline(t *testing.T) {
 func TestNoHaltCallsAPodStuckBeforeItsKubeletCanReport(t *testing.T) {
 	o := afterStep(outdated(3), stopsSlowly(2), later(longGrace+20*time.Second))
 	o.Limits.ReadyTimeout = 10 * time.Second
-	haltsWith(t, ReasonPodStuckTerminating, with(goesOn(t, "just after the grace period", o), later(10*time.Second)))
+	haltsWith(t, rollout.ReasonPodStuckTerminating, with(goesOn(t, "just after the grace period", o), later(10*time.Second)))
 }
 
 func TestTheWaitForAMissingPodOutlastsItsGracePeriod(t *testing.T) {
@@ -110,21 +112,21 @@ func TestTheWaitForAMissingPodOutlastsItsGracePeriod(t *testing.T) {
 	if !o.Set.Unlocked() {
 		t.Error("the lock gives the pod the old template")
 	}
-	haltsWith(t, ReasonPodNotRecreated, with(o, later(pastReadyTimeout)))
+	haltsWith(t, rollout.ReasonPodNotRecreated, with(o, later(pastReadyTimeout)))
 }
 
 func TestAnEvictionOutlastsTheGracePeriodOfItsPod(t *testing.T) {
 	o := outdated(3)
 	o.Template.Grace = longGrace
 	o = with(afterStep(o), partitionSet(3), stopsSlowly(1))
-	o.Record.Step, o.Record.Eviction = nil, &Eviction{Index: 1, PodUID: o.Pods[1].UID, At: o.Now, AllowedRequest: "drain"}
+	o.Record.Step, o.Record.Eviction = nil, &rollout.Eviction{Index: 1, PodUID: o.Pods[1].UID, At: o.Now, AllowedRequest: "drain"}
 	stopped := with(o, later(longGrace))
 	starts := with(stopped, createdNow(1), later(299*time.Second))
 	for name, o := range map[string]Observed{"stopping": stopped, "gone": with(stopped, missing(1)), "starting": starts} {
-		if d := Next(o); d.Reason != ReasonEvicting {
+		if d := Next(o); d.Reason != rollout.ReasonEvicting {
 			t.Errorf("%s: %s", name, d)
 		}
-		if d := Next(with(o, later(pastReadyTimeout))); d.Reason == ReasonEvicting {
+		if d := Next(with(o, later(pastReadyTimeout))); d.Reason == rollout.ReasonEvicting {
 			t.Errorf("%s, after the timeout: %s", name, d)
 		}
 	}

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const resumeCommand = "kubectl etcdroll resume etcd -n db"
 
-func haltedBy(trouble guard.Trouble) Observed {
+func haltedBy(trouble snapshot.Trouble) Observed {
 	return afterStep(with(newPodNotReady(), func(o *Observed) { o.Pods[2].Trouble = trouble }))
 }
 
@@ -18,7 +18,7 @@ func autoResume(o *Observed) { o.Limits.AutoResume = true }
 
 // Case SS-35 in test/cases.
 func TestAHaltSaysWhenItsCauseIsGone(t *testing.T) {
-	halted := haltedBy(guard.Unschedulable)
+	halted := haltedBy(snapshot.Unschedulable)
 	o := afterStep(with(halted, recovered(2), later(time.Hour)))
 	if !o.CauseGone() || !strings.HasSuffix(o.Status.Message, resumeCommand) || o.Advice(o.Status.Reason).Command != resumeCommand ||
 		o.Status.HaltID != halted.Status.HaltID {
@@ -36,7 +36,7 @@ func TestAHaltSaysWhenItsCauseIsGone(t *testing.T) {
 
 // No pod changes when the member catches up, so the trigger must go on.
 func TestAHaltIsWatchedWhileOnlyAMemberIsUnhealthy(t *testing.T) {
-	o := afterStep(with(haltedBy(guard.Unschedulable), recovered(2), silent(2)))
+	o := afterStep(with(haltedBy(snapshot.Unschedulable), recovered(2), silent(2)))
 	if d := Next(seenByTrigger(o)); d.NothingToDo() || o.CauseGone() {
 		t.Errorf("got %s", d)
 	}
@@ -44,8 +44,8 @@ func TestAHaltIsWatchedWhileOnlyAMemberIsUnhealthy(t *testing.T) {
 
 // Case SS-35 in test/cases.
 func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
-	for trouble, passes := range map[guard.Trouble]bool{
-		guard.Unschedulable: true, guard.ImageTrouble: true, guard.NoTrouble: true, guard.CrashLoop: false, guard.ConfigTrouble: false,
+	for trouble, passes := range map[snapshot.Trouble]bool{
+		snapshot.Unschedulable: true, snapshot.ImageTrouble: true, snapshot.NoTrouble: true, snapshot.CrashLoop: false, snapshot.ConfigTrouble: false,
 	} {
 		o := with(haltedBy(trouble), recovered(2), autoResume)
 		if o = afterStep(o); !o.Halted() || passes && Next(seenByTrigger(o)).NothingToDo() {
@@ -59,7 +59,7 @@ func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
 
 // Case SS-35 in test/cases.
 func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
-	o := with(haltedBy(guard.ImageTrouble), recovered(2), autoResume, later(time.Hour))
+	o := with(haltedBy(snapshot.ImageTrouble), recovered(2), autoResume, later(time.Hour))
 	o.Pods[2].Revision = oldRev
 	if o = afterStep(o); !o.Halted() || o.CauseGone() || !strings.HasSuffix(o.Status.Message, resumeCommand) {
 		t.Errorf("status %+v", o.Status)
@@ -68,7 +68,7 @@ func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
 
 // A person may read the message hours later, when the quorum needs that member.
 func TestAHaltWithdrawsItsCommandToDeleteAPodThatHasRecovered(t *testing.T) {
-	halted := afterStep(with(outdated(3), crashing(2), func(o *Observed) { o.MayDelete = guard.No }))
+	halted := afterStep(with(outdated(3), crashing(2), func(o *Observed) { o.MayDelete = snapshot.No }))
 	if !halted.Halted() || !strings.HasSuffix(afterStep(halted).Status.Message, "delete pod etcd-2") {
 		t.Fatalf("status %+v", halted.Status)
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // haltedOnSaturday is a rollout whose first new pod never became Ready. It has halted.
@@ -31,7 +33,7 @@ func TestTheHistoryShowsWhyAndHowLongARolloutWasHalted(t *testing.T) {
 		t.Fatalf("setup: %s", finished)
 	}
 	r := finished.Write.Record
-	want := []Stop{{Phase: PhaseHalted, Reason: ReasonNotReady, Message: why, From: haltedAt, Until: resumedAt}}
+	want := []rollout.Stop{{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotReady, Message: why, From: haltedAt, Until: resumedAt}}
 	if len(r.History) != 1 || !slices.Equal(r.History[0].Stops, want) {
 		t.Fatalf("history %+v, want one rollout with the stops %+v", r.History, want)
 	}
@@ -51,7 +53,7 @@ func TestTheHistoryKeepsAHaltedRolloutThatANewTemplateHasReplaced(t *testing.T) 
 		t.Fatalf("%s: %+v", d, d.Write)
 	}
 	r := d.Write.Record.History[0]
-	if r.Target != newRev || !r.Superseded || !r.Ended.Equal(o.Now) || len(r.Pods) != 1 || r.Stops[0].Reason != ReasonNotReady {
+	if r.Target != newRev || !r.Superseded || !r.Ended.Equal(o.Now) || len(r.Pods) != 1 || r.Stops[0].Reason != rollout.ReasonNotReady {
 		t.Errorf("got %+v", r)
 	}
 }
@@ -61,17 +63,17 @@ func TestTheHistoryKeepsAHaltedRolloutThatANewTemplateHasReplaced(t *testing.T) 
 func TestATemplateThatKeepsChangingFillsOneEntryOfTheHistory(t *testing.T) {
 	o := converged(3)
 	// The template has already changed so often that the next change halts the rollout.
-	o.Record.Done, o.Record.RecentRevisions = false, slices.Repeat([]SeenRevision{{"etcd-x", noon}}, o.Limits.RevisionsPerHour)
+	o.Record.Done, o.Record.RecentRevisions = false, slices.Repeat([]rollout.SeenRevision{{"etcd-x", noon}}, o.Limits.RevisionsPerHour)
 	for i := range 100 {
 		o = with(o, later(time.Minute), newTemplate("etcd-"+strconv.Itoa(i)))
 		d := Next(o)
-		if d.Reason != ReasonRevisionFlapping {
+		if d.Reason != rollout.ReasonRevisionFlapping {
 			t.Fatalf("setup: %s", d)
 		}
 		o = with(o, written(d))
 	}
 	h := o.Record.History // does not have etcd-99, which is still rolled out
-	if len(h) != 2 || h[0].Target != newRev || h[1].Target != "etcd-98" || h[1].Stops[0].Reason != ReasonRevisionFlapping {
+	if len(h) != 2 || h[0].Target != newRev || h[1].Target != "etcd-98" || h[1].Stops[0].Reason != rollout.ReasonRevisionFlapping {
 		t.Errorf("%d rollouts in the history: %+v", len(h), h)
 	}
 }
@@ -79,7 +81,7 @@ func TestATemplateThatKeepsChangingFillsOneEntryOfTheHistory(t *testing.T) {
 // A tool deletes the annotation with the record. The history is in another annotation.
 func TestTheHistoryOutlivesTheRecord(t *testing.T) {
 	o := converged(3)
-	o.Record = Record{History: o.Record.History}
+	o.Record = rollout.Record{History: o.Record.History}
 	if d := Next(o); d.Write == nil || len(d.Write.Record.History) == 0 {
 		t.Errorf("%s: the history is gone", d)
 	}
@@ -91,7 +93,7 @@ func TestNoDecisionDependsOnTheHistory(t *testing.T) {
 		o := anyObservation(t)
 		o.Record.History = nil
 		without := Next(o)
-		o.Record.History = []Summary{{Target: newRev}, {Superseded: true}}
+		o.Record.History = []rollout.Summary{{Target: newRev}, {Superseded: true}}
 		with := Next(o)
 		for _, d := range []Decision{with, without} {
 			if d.Write != nil {
@@ -106,30 +108,30 @@ func TestNoDecisionDependsOnTheHistory(t *testing.T) {
 
 // DeleteNeeded can both halt and block a rollout. Only a repetition of the same stop may replace an entry.
 func TestABlockDoesNotReplaceAHaltInTheHistory(t *testing.T) {
-	var r Record
-	for _, phase := range []Phase{PhaseHalted, PhaseBlocked, PhaseBlocked} {
-		r.addToHistory(Summary{Superseded: true, Stops: []Stop{{Phase: phase, Reason: ReasonDeleteNeeded}}})
+	var r rollout.Record
+	for _, phase := range []rollout.Phase{rollout.PhaseHalted, rollout.PhaseBlocked, rollout.PhaseBlocked} {
+		r.AddToHistory(rollout.Summary{Superseded: true, Stops: []rollout.Stop{{Phase: phase, Reason: rollout.ReasonDeleteNeeded}}})
 	}
-	if len(r.History) != 2 || r.History[0].Stops[0].Phase != PhaseHalted {
+	if len(r.History) != 2 || r.History[0].Stops[0].Phase != rollout.PhaseHalted {
 		t.Errorf("%+v", r.History)
 	}
 }
 
 func TestTheHistoryHasTheTimeOfAnElectionAndEachReplacedMemberOnce(t *testing.T) {
 	o := afterStep(with(onePodReplaced(), later(time.Second), elected(1)))
-	replaced := ReplacedMember{Index: 1, At: noon, Member: 999}
+	replaced := rollout.ReplacedMember{Index: 1, At: noon, Member: 999}
 	r := afterStep(with(o, later(time.Hour), updated(0, 1), newRevisionIsCurrent)).Record
-	r = r.WithReplacedMember(replaced).WithReplacedMember(replaced)
-	if last := r.Last(); !slices.Equal(last.Elections, []Election{{At: o.Now, From: -1, To: 1}}) || len(last.Replaced) != 1 || r.Members[1] != 999 {
+	r = WithReplacedMember(WithReplacedMember(r, replaced), replaced)
+	if last := r.Last(); !slices.Equal(last.Elections, []rollout.Election{{At: o.Now, From: -1, To: 1}}) || len(last.Replaced) != 1 || r.Members[1] != 999 {
 		t.Errorf("members %v, summary %+v", r.Members, last)
 	}
 }
 
 func TestAStopNeverEndsBeforeItHasBegun(t *testing.T) {
 	second := time.Date(2026, 11, 30, 12, 0, 5, 0, time.UTC)
-	var r Record
-	r.noteStop(second.Add(300*time.Millisecond), Status{Phase: PhasePaused, Reason: ReasonPaused})
-	r.noteStop(second.Add(100*time.Millisecond), Status{Phase: PhaseRolling})
+	var r rollout.Record
+	noteStop(&r, second.Add(300*time.Millisecond), rollout.Status{Phase: rollout.PhasePaused, Reason: rollout.ReasonPaused})
+	noteStop(&r, second.Add(100*time.Millisecond), rollout.Status{Phase: rollout.PhaseRolling})
 	if stop := r.Stops[0]; stop.Until.Before(stop.From) {
 		t.Errorf("%+v", stop)
 	}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // A node is drained, and an event arrives while the pod is missing. Kubernetes creates
@@ -51,9 +53,9 @@ func TestABlockedMessageThatWasCutIsWrittenOnce(t *testing.T) {
 func TestAnInvalidReleaseNameKeepsTheLastOne(t *testing.T) {
 	before := converged(3)
 	o := before
-	o.Release, o.ConfigProblem = "a=b", &ConfigProblem{Reason: ReasonConfigInvalid, Message: `annotation etcdroll.dev/release: "a=b" holds "="`}
+	o.Release, o.ConfigProblem = "a=b", &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: `annotation etcdroll.dev/release: "a=b" holds "="`}
 	d := Next(o)
-	if d.Outcome != Blocked || d.Reason != ReasonConfigInvalid || d.Write == nil {
+	if d.Outcome != Blocked || d.Reason != rollout.ReasonConfigInvalid || d.Write == nil {
 		t.Fatalf("got %s", d)
 	}
 	if s := d.Write.Status; s.ConvergedRevision != newRev || s.ConvergedRelease != before.Status.ConvergedRelease {

@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func rehearse(o *Observed)      { o.Limits.Rehearse = true }
@@ -52,62 +53,62 @@ func TestJobsDecideForEachState(t *testing.T) {
 	deleting := afterStep(with(rehearsing, jobIs(JobPassed, "")))
 	reverted := afterStep(with(announced(start), newTemplate(oldRev)))
 	paused := func(o *Observed) { o.Paused = true }
-	broken := func(o *Observed) { down(2)(o); o.Pods[2].Trouble = guard.CrashLoop }
+	broken := func(o *Observed) { down(2)(o); o.Pods[2].Trouble = snapshot.CrashLoop }
 	overridden := func(revision string) func(*Observed) {
 		return func(o *Observed) {
-			o.Overrides = []guard.Override{{Gate: RehearsalGate, Revision: revision, Until: noon.Add(time.Hour), Reason: "tried"}}
+			o.Overrides = []snapshot.Override{{Gate: rollout.RehearsalGate, Revision: revision, Until: noon.Add(time.Hour), Reason: "tried"}}
 		}
 	}
 	running, absent := jobIs(JobRunning, ""), jobIs(JobAbsent, "")
 	for name, c := range map[string]struct {
 		o       Observed
 		outcome Outcome
-		reason  Reason
+		reason  rollout.Reason
 		call    EffectKind
 		words   string
 	}{
-		"the rehearsal comes first":    {with(start, hookBefore, ledBy(2)), Stepped, ReasonRehearsing, CreateJob, "for etcd-2"},
-		"no Job while a gate fails":    {with(start, silent(1)), Blocked, ReasonMemberUnreachable, NoEffect, ""},
-		"the creation is under way":    {announced(start), Waiting, ReasonRehearsing, NoEffect, "being created"},
-		"read before the window ended": {with(announced(start), later(pastCallWindow)), Waiting, ReasonRehearsing, NoEffect, "being created"},
-		"the creation was lost":        {with(announced(start), later(pastCallWindow), absent), Stepped, ReasonRehearsing, CreateJob, admitted(start).Effect.Job},
-		"a Job has vanished":           {with(backingUp, later(pastCallWindow), absent), Waiting, ReasonRunningHook, NoEffect, "was deleted before"},
-		"the Job cannot be read":       {with(rehearsing, jobIs(JobUnknown, "timeout")), Waiting, ReasonRehearsing, NoEffect, "timeout"},
-		"no node yet":                  {with(rehearsing, jobIs(JobRunning, "0/3 nodes")), Waiting, ReasonRehearsing, NoEffect, "0/3 nodes"},
-		"no node for too long":         {with(rehearsing, later(pastReadyTimeout), jobIs(JobRunning, "0/3 nodes")), Blocked, ReasonRehearsalFailed, NoEffect, "0/3 nodes"},
-		"a stuck rehearsal stays":      {with(rehearsing, jobIs(JobStuck, "ErrImagePull")), Blocked, ReasonRehearsalFailed, NoEffect, "ErrImagePull"},
-		"but not for ever":             {with(rehearsing, later(2*time.Hour), jobIs(JobStuck, "ErrImagePull")), Waiting, ReasonRehearsing, DeleteJob, "ErrImagePull"},
-		"a failure without words":      {jobEnded(start, JobFailed), Blocked, ReasonRehearsalFailed, NoEffect, "no reason given"},
-		"a pass names its gaps":        {with(rehearsing, jobIs(JobPassed, "flags")), Waiting, ReasonRehearsing, DeleteJob, "not checked: hostPath; flags"},
-		"the deletion is under way":    {deleting, Waiting, ReasonRehearsing, NoEffect, "being deleted"},
-		"the deletion was lost":        {with(deleting, later(pastCallWindow), running), Waiting, ReasonRehearsing, DeleteJob, ""},
-		"rehearsed":                    {rehearsed, Stepped, ReasonReplacing, NoEffect, ""},
-		"rehearsed long ago":           {with(rehearsed, later(rehearsalLasts)), Stepped, ReasonRehearsing, CreateJob, ""},
-		"rehearsed another pod":        {with(rehearsed, updated(2)), Stepped, ReasonRehearsing, CreateJob, "for etcd-1"},
-		"rehearsed another template":   {with(rehearsed, newTemplate("etcd-c")), Stepped, ReasonRehearsing, CreateJob, ""},
-		"overridden":                   {with(start, overridden(newRev)), Stepped, ReasonReplacing, NoEffect, ""},
-		"overridden for another":       {with(start, overridden(oldRev)), Stepped, ReasonRehearsing, CreateJob, ""},
-		"overridden while it runs":     {with(rehearsing, overridden(newRev)), Waiting, ReasonRehearsing, DeleteJob, ""},
-		"a pause ends a rehearsal":     {with(rehearsing, paused), Waiting, ReasonRehearsing, DeleteJob, ""},
-		"a pause ends no hook":         {with(backingUp, paused), Done, ReasonPaused, NoEffect, ""},
-		"a hook is turned off":         {with(backingUp, func(o *Observed) { o.Limits.BeforeHook = "" }), Waiting, ReasonRunningHook, DeleteJob, ""},
+		"the rehearsal comes first":    {with(start, hookBefore, ledBy(2)), Stepped, rollout.ReasonRehearsing, CreateJob, "for etcd-2"},
+		"no Job while a gate fails":    {with(start, silent(1)), Blocked, rollout.ReasonMemberUnreachable, NoEffect, ""},
+		"the creation is under way":    {announced(start), Waiting, rollout.ReasonRehearsing, NoEffect, "being created"},
+		"read before the window ended": {with(announced(start), later(pastCallWindow)), Waiting, rollout.ReasonRehearsing, NoEffect, "being created"},
+		"the creation was lost":        {with(announced(start), later(pastCallWindow), absent), Stepped, rollout.ReasonRehearsing, CreateJob, admitted(start).Effect.Job},
+		"a Job has vanished":           {with(backingUp, later(pastCallWindow), absent), Waiting, rollout.ReasonRunningHook, NoEffect, "was deleted before"},
+		"the Job cannot be read":       {with(rehearsing, jobIs(JobUnknown, "timeout")), Waiting, rollout.ReasonRehearsing, NoEffect, "timeout"},
+		"no node yet":                  {with(rehearsing, jobIs(JobRunning, "0/3 nodes")), Waiting, rollout.ReasonRehearsing, NoEffect, "0/3 nodes"},
+		"no node for too long":         {with(rehearsing, later(pastReadyTimeout), jobIs(JobRunning, "0/3 nodes")), Blocked, rollout.ReasonRehearsalFailed, NoEffect, "0/3 nodes"},
+		"a stuck rehearsal stays":      {with(rehearsing, jobIs(JobStuck, "ErrImagePull")), Blocked, rollout.ReasonRehearsalFailed, NoEffect, "ErrImagePull"},
+		"but not for ever":             {with(rehearsing, later(2*time.Hour), jobIs(JobStuck, "ErrImagePull")), Waiting, rollout.ReasonRehearsing, DeleteJob, "ErrImagePull"},
+		"a failure without words":      {jobEnded(start, JobFailed), Blocked, rollout.ReasonRehearsalFailed, NoEffect, "no reason given"},
+		"a pass names its gaps":        {with(rehearsing, jobIs(JobPassed, "flags")), Waiting, rollout.ReasonRehearsing, DeleteJob, "not checked: hostPath; flags"},
+		"the deletion is under way":    {deleting, Waiting, rollout.ReasonRehearsing, NoEffect, "being deleted"},
+		"the deletion was lost":        {with(deleting, later(pastCallWindow), running), Waiting, rollout.ReasonRehearsing, DeleteJob, ""},
+		"rehearsed":                    {rehearsed, Stepped, rollout.ReasonReplacing, NoEffect, ""},
+		"rehearsed long ago":           {with(rehearsed, later(rehearsalLasts)), Stepped, rollout.ReasonRehearsing, CreateJob, ""},
+		"rehearsed another pod":        {with(rehearsed, updated(2)), Stepped, rollout.ReasonRehearsing, CreateJob, "for etcd-1"},
+		"rehearsed another template":   {with(rehearsed, newTemplate("etcd-c")), Stepped, rollout.ReasonRehearsing, CreateJob, ""},
+		"overridden":                   {with(start, overridden(newRev)), Stepped, rollout.ReasonReplacing, NoEffect, ""},
+		"overridden for another":       {with(start, overridden(oldRev)), Stepped, rollout.ReasonRehearsing, CreateJob, ""},
+		"overridden while it runs":     {with(rehearsing, overridden(newRev)), Waiting, rollout.ReasonRehearsing, DeleteJob, ""},
+		"a pause ends a rehearsal":     {with(rehearsing, paused), Waiting, rollout.ReasonRehearsing, DeleteJob, ""},
+		"a pause ends no hook":         {with(backingUp, paused), Done, rollout.ReasonPaused, NoEffect, ""},
+		"a hook is turned off":         {with(backingUp, func(o *Observed) { o.Limits.BeforeHook = "" }), Waiting, rollout.ReasonRunningHook, DeleteJob, ""},
 		"bad settings end no hook": {with(backingUp, func(o *Observed) {
-			o.Limits.BeforeHook, o.ConfigProblem = "", &ConfigProblem{Reason: ReasonConfigInvalid}
-		}), Blocked, ReasonConfigInvalid, NoEffect, ""},
-		"a Job may still appear":        {reverted, Waiting, ReasonRehearsing, NoEffect, "being deleted"},
-		"it can no longer appear":       {with(reverted, later(2*pastCallWindow), absent), Waiting, ReasonRehearsing, NoEffect, "is gone"},
-		"a failed hook halts":           {hookFailed, Halted, ReasonHookFailed, NoEffect, "no space; to see its log, run: kubectl -n db logs job/etcd-before-"},
-		"a repair waits for no Job":     {with(backingUp, rehearse, broken), Stepped, ReasonRecovered, DeletePod, ""},
-		"nor for a failed one":          {with(hookFailed, broken), Stepped, ReasonRecovered, DeletePod, ""},
-		"an eviction waits for no Job":  {with(backingUp, func(o *Observed) { o.Intent = Intent{Kind: Evict, PodUID: "pod-1"} }), Stepped, ReasonEvicting, NoEffect, "may be evicted"},
-		"backed up":                     {backedUp, Stepped, ReasonReplacing, NoEffect, ""},
-		"backed up long ago":            {with(backedUp, later(beforeLasts)), Stepped, ReasonRunningHook, CreateJob, "hooks.before"},
-		"backed up once per rollout":    {afterStep(afterStep(backedUp, updated(2)), later(2*beforeLasts)), Stepped, ReasonReplacing, NoEffect, "etcd-1"},
-		"after a member":                {replaced, Stepped, ReasonRunningHook, CreateJob, "hooks.afterEach for etcd-2"},
-		"not during the cool-down":      {with(onePodReplaced(), hookAfterEach), Waiting, ReasonCoolingDown, NoEffect, ""},
-		"after the last member":         {with(replaced, updated(0, 1), newRevisionIsCurrent), Stepped, ReasonRunningHook, CreateJob, "hooks.afterEach"},
-		"after a pod deleted by hand":   {afterStep(with(outdated(3), hookAfterEach, silent(1)), updated(2), func(o *Observed) { o.Members[1] = member(1, 3) }), Stepped, ReasonRunningHook, CreateJob, "for etcd-2"},
-		"the next member after a check": {jobEnded(replaced, JobPassed), Stepped, ReasonReplacing, NoEffect, "etcd-1"},
+			o.Limits.BeforeHook, o.ConfigProblem = "", &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid}
+		}), Blocked, rollout.ReasonConfigInvalid, NoEffect, ""},
+		"a Job may still appear":        {reverted, Waiting, rollout.ReasonRehearsing, NoEffect, "being deleted"},
+		"it can no longer appear":       {with(reverted, later(2*pastCallWindow), absent), Waiting, rollout.ReasonRehearsing, NoEffect, "is gone"},
+		"a failed hook halts":           {hookFailed, Halted, rollout.ReasonHookFailed, NoEffect, "no space; to see its log, run: kubectl -n db logs job/etcd-before-"},
+		"a repair waits for no Job":     {with(backingUp, rehearse, broken), Stepped, rollout.ReasonRecovered, DeletePod, ""},
+		"nor for a failed one":          {with(hookFailed, broken), Stepped, rollout.ReasonRecovered, DeletePod, ""},
+		"an eviction waits for no Job":  {with(backingUp, func(o *Observed) { o.Intent = Intent{Kind: Evict, PodUID: "pod-1"} }), Stepped, rollout.ReasonEvicting, NoEffect, "may be evicted"},
+		"backed up":                     {backedUp, Stepped, rollout.ReasonReplacing, NoEffect, ""},
+		"backed up long ago":            {with(backedUp, later(beforeLasts)), Stepped, rollout.ReasonRunningHook, CreateJob, "hooks.before"},
+		"backed up once per rollout":    {afterStep(afterStep(backedUp, updated(2)), later(2*beforeLasts)), Stepped, rollout.ReasonReplacing, NoEffect, "etcd-1"},
+		"after a member":                {replaced, Stepped, rollout.ReasonRunningHook, CreateJob, "hooks.afterEach for etcd-2"},
+		"not during the cool-down":      {with(onePodReplaced(), hookAfterEach), Waiting, rollout.ReasonCoolingDown, NoEffect, ""},
+		"after the last member":         {with(replaced, updated(0, 1), newRevisionIsCurrent), Stepped, rollout.ReasonRunningHook, CreateJob, "hooks.afterEach"},
+		"after a pod deleted by hand":   {afterStep(with(outdated(3), hookAfterEach, silent(1)), updated(2), func(o *Observed) { o.Members[1] = member(1, 3) }), Stepped, rollout.ReasonRunningHook, CreateJob, "for etcd-2"},
+		"the next member after a check": {jobEnded(replaced, JobPassed), Stepped, rollout.ReasonReplacing, NoEffect, "etcd-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := admitted(c.o)
@@ -128,7 +129,7 @@ func TestAJobThatCannotBeDeletedIsGivenUp(t *testing.T) {
 		o = afterStep(o, later(pastCallWindow), jobIs(JobRunning, ""))
 	}
 	for _, o := range []Observed{o, denied} {
-		if d := Next(o); !strings.Contains(d.Message, "cannot delete") || Next(afterStep(o)).Step != StepReplace {
+		if d := Next(o); !strings.Contains(d.Message, "cannot delete") || Next(afterStep(o)).Step != rollout.StepReplace {
 			t.Error(d)
 		}
 	}

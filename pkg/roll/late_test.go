@@ -1,13 +1,17 @@
 package roll
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
+)
 
 func TestATemplateThatComesDuringAStepGetsTheWholeReadyTimeout(t *testing.T) {
 	unlocked := with(afterStep(outdated(3)), updated(2), later(pastReadyTimeout), newTemplate("etcd-c"))
-	for reason, o := range map[Reason]Observed{
-		ReasonPodStuckTerminating: with(unlocked, terminating(2)),
-		ReasonPodNotRecreated:     with(unlocked, missing(2), func(o *Observed) { o.WhyNotCreated = "a quota" }),
-		ReasonNotReady:            afterStep(with(unlocked, down(2), func(o *Observed) { o.Pods[2].Revision = "etcd-c" })),
+	for reason, o := range map[rollout.Reason]Observed{
+		rollout.ReasonPodStuckTerminating: with(unlocked, terminating(2)),
+		rollout.ReasonPodNotRecreated:     with(unlocked, missing(2), func(o *Observed) { o.WhyNotCreated = "a quota" }),
+		rollout.ReasonNotReady:            afterStep(with(unlocked, down(2), func(o *Observed) { o.Pods[2].Revision = "etcd-c" })),
 	} {
 		d := Next(o)
 		if d.Outcome != Waiting {
@@ -46,7 +50,7 @@ func TestANewTemplateGivesThePodOfAnEarlierOneNoMoreTime(t *testing.T) {
 	} {
 		o = with(o, later(o.Limits.ReadyTimeout/2), newTemplate("etcd-c"))
 		step := *o.Record.Step
-		if got := o.Record.updated(o).ReadyDeadline(step, o.Snapshot).Sub(step.Started); got != o.Limits.ReadyTimeout {
+		if got := ReadyDeadline(updatedRecord(o.Record, o), step, o.Snapshot).Sub(step.Started); got != o.Limits.ReadyTimeout {
 			t.Errorf("%s gets %s", name, got)
 		}
 	}

@@ -1,6 +1,10 @@
 package roll
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
+)
 
 // unseenSet is the name in Hold.WaitsFor that stands for the StatefulSets of a namespace which the trigger may not
 // read. No real StatefulSet has it, because Kubernetes creates no pods for one whose name has more than 52 characters.
@@ -10,6 +14,6 @@ const unseenSet = "unreadable-namespace-restore-it-or-remove-it-from-the-list"
 func UnseenSetsIn(namespace string) string { return namespace + "/" + unseenSet }
 
 // lostNamespace returns the namespace if the hold waits for one that the trigger may not read.
-func (h Hold) lostNamespace() (namespace string, isLost bool) {
+func lostNamespace(h rollout.Hold) (namespace string, isLost bool) {
 	return strings.CutSuffix(h.WaitsFor, "/"+unseenSet)
 }

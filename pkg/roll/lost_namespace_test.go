@@ -3,13 +3,14 @@ package roll
 import (
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 func TestAWaitForANamespaceSaysWhichOneToRestoreOrRemove(t *testing.T) {
-	hold := Hold{WaitsFor: UnseenSetsIn("staging")}
+	hold := rollout.Hold{WaitsFor: UnseenSetsIn("staging")}
 	o := afterStep(with(outdated(3), triggerSays(hold)))
-	if o.Status.Phase != PhasePending || o.Status.Reason != ReasonWaitingForNamespace {
+	if o.Status.Phase != rollout.PhasePending || o.Status.Reason != rollout.ReasonWaitingForNamespace {
 		t.Errorf("%+v", o.Status)
 	}
 	if said := o.Status.Message + "\n" + o.Advice(o.Status.Reason).String(); !golden.Matches(t, "", said) {

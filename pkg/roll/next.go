@@ -6,6 +6,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -72,7 +74,7 @@ func Next(o Observed) Decision {
 			return v.finish(v.withResume(d))
 		}
 	}
-	return v.finish(v.block(ReasonGatesFailed, noPod, nil, "no rule matched")) // unreachable: the last rule always matches
+	return v.finish(v.block(rollout.ReasonGatesFailed, noPod, nil, "no rule matched")) // unreachable: the last rule always matches
 }
 
 // finish does for every decision what no rule should have to think of. It adds a write if one is missing, and completes
@@ -84,7 +86,7 @@ func (v *view) finish(d Decision) Decision {
 	}
 	w, r := d.Write, &d.Write.Record
 	if v.orphansCommand(d) {
-		w.Status.Phase, w.Status.Reason, w.Status.Message = PhaseRolling, d.Reason, d.Message
+		w.Status.Phase, w.Status.Reason, w.Status.Message = rollout.PhaseRolling, d.Reason, d.Message
 	}
 	w.Status.Unauthenticated = v.o.Unauthenticated
 	if v.o.Set.StatusCurrent() {
@@ -103,15 +105,15 @@ func (v *view) finish(d Decision) Decision {
 	if w.SetPartition && w.Partition != v.o.Set.Partition {
 		r.Generation++ // this write raises the generation by one
 	}
-	if w.Status.Phase == PhaseHalted && d.Outcome == Halted { // a new halt; an earlier one keeps its id
+	if w.Status.Phase == rollout.PhaseHalted && d.Outcome == Halted { // a new halt; an earlier one keeps its id
 		// With the sequence number in it, a late request to resume cannot end a newer halt.
-		w.Status.HaltID = fmt.Sprintf("%s-%d%s", w.Status.HaltedRevision, r.Seq, r.Dropped.haltSuffix())
+		w.Status.HaltID = fmt.Sprintf("%s-%d%s", w.Status.HaltedRevision, r.Seq, r.Dropped.HaltSuffix())
 	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
-		r.noteStop(v.o.Now, w.Status)
+		noteStop(r, v.o.Now, w.Status)
 		after := v.o
 		after.Status, after.Record = w.Status, *r
-		r.noteUnwatched(after)
+		noteUnwatched(r, after)
 	}
 	return d
 }
@@ -119,7 +121,7 @@ func (v *view) finish(d Decision) Decision {
 // watchesPods says that a pod which fails or recovers could change the decision, even one that has nothing to do now.
 func (v *view) watchesPods() bool {
 	switch {
-	case v.o.Status.Phase == PhasePending, v.o.verdictMayChange():
+	case v.o.Status.Phase == rollout.PhasePending, v.o.verdictMayChange():
 		// A repair does not wait, and a member that is back may complete the verdict.
 		return true
 	case v.templateHalted(), v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason):
@@ -136,11 +138,11 @@ func (v *view) watchesPods() bool {
 func staleEvent(v *view) (Decision, bool) {
 	switch intent := v.o.Intent; {
 	case intent.Kind == Continue && intent.Seq != v.o.Record.Seq:
-		return v.done(ReasonStaleEvent, "another step has been taken since"), true
+		return v.done(rollout.ReasonStaleEvent, "another step has been taken since"), true
 	case intent.Kind == Resume && intent.HaltID != "" && intent.HaltID == v.o.DoubtID() && v.doubtChanged():
-		return v.done(ReasonResumed, "etcdroll forgets what it has seen against a drain"), true
+		return v.done(rollout.ReasonResumed, "etcdroll forgets what it has seen against a drain"), true
 	case intent.Kind == Resume && v.o.Set.Managed && !v.o.Set.Deleting && !v.o.resumedByEvent():
-		return v.done(ReasonStaleEvent, "the rollout is not halted with this ID"), true
+		return v.done(rollout.ReasonStaleEvent, "the rollout is not halted with this ID"), true
 	}
 	return Decision{}, false
 }
@@ -149,11 +151,11 @@ func staleEvent(v *view) (Decision, bool) {
 func notManaged(v *view) (Decision, bool) {
 	switch {
 	case v.o.Set.UID == "":
-		return v.done(ReasonGone, "the StatefulSet does not exist"), true
+		return v.done(rollout.ReasonGone, "the StatefulSet does not exist"), true
 	case !v.o.Set.Managed:
-		return v.done(ReasonNotManaged, "the label etcdroll.dev/managed=true is missing"), true
+		return v.done(rollout.ReasonNotManaged, "the label etcdroll.dev/managed=true is missing"), true
 	case v.o.Set.Deleting:
-		return v.done(ReasonGone, "the StatefulSet is being deleted"), true
+		return v.done(rollout.ReasonGone, "the StatefulSet is being deleted"), true
 	}
 	return Decision{}, false
 }
@@ -161,21 +163,21 @@ func notManaged(v *view) (Decision, bool) {
 // unsupportedStatefulSet blocks the rollout when the settings of the StatefulSet do not allow one pod to be replaced at a
 // time. First it locks the StatefulSet, unless the next rule must wait for a missing pod.
 func unsupportedStatefulSet(v *view) (Decision, bool) {
-	switch f := guard.JudgeGate(guard.StatefulSetSupported, v.o.Snapshot, guard.HealthOnly); {
+	switch f := guard.JudgeGate(guard.StatefulSetSupported, v.o.Snapshot, snapshot.HealthOnly); {
 	case f.Passed, v.o.Set.Replicas == 0 && (v.o.Converged() || !v.o.Set.StatusCurrent()), v.o.Set.Unlocked() && !v.canLock():
 		return Decision{}, false
 	case v.o.Set.Unlocked():
-		return v.lock(ReasonStatefulSetUnsupported, noPod, f.Measured), true
+		return v.lock(rollout.ReasonStatefulSetUnsupported, noPod, f.Measured), true
 	case v.o.Intent.isDrain():
 		return Decision{}, false
 	case v.o.Halted():
 		return v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID), true
 	case !v.mayNeedRepair() && !v.o.cannotScaleDown() || !v.o.Set.StatusCurrent():
-		return v.block(ReasonStatefulSetUnsupported, noPod, guard.Verdict{f}, f.Measured), true
+		return v.block(rollout.ReasonStatefulSetUnsupported, noPod, guard.Verdict{f}, f.Measured), true
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	default:
-		return v.blockWithWayOut(ReasonStatefulSetUnsupported, guard.Verdict{f}, f.Measured), true
+		return v.blockWithWayOut(rollout.ReasonStatefulSetUnsupported, guard.Verdict{f}, f.Measured), true
 	}
 }
 
@@ -184,7 +186,7 @@ func staleStatus(v *view) (Decision, bool) {
 	if v.o.Set.StatusCurrent() {
 		return Decision{}, false
 	}
-	return v.wait(ReasonStatusStale, noPod, soon, "Kubernetes has not processed the latest change of the StatefulSet yet"), true
+	return v.wait(rollout.ReasonStatusStale, noPod, soon, "Kubernetes has not processed the latest change of the StatefulSet yet"), true
 }
 
 // brokenConfig blocks the rollout while its configuration or its credentials cannot be used. It also reports what the
@@ -203,7 +205,7 @@ func brokenConfig(v *view) (Decision, bool) {
 	}
 	reason := problem.Reason
 	if isFinal(objections) {
-		reason = ReasonGatesFailed
+		reason = rollout.ReasonGatesFailed
 	}
 	// The problem comes last, because its message can end with a command.
 	message := fmt.Sprintf("%s; %s: %s", safetext.EachCause(explain(objections), objectionsRoom), problem.Reason, problem.Message)

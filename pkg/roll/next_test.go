@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -20,91 +21,93 @@ func TestNextDecidesForEachState(t *testing.T) {
 	replacing2 := func(changes ...func(*Observed)) Observed { // etcdroll has just lowered the partition to replace pod 2
 		return afterStep(outdated(3), changes...)
 	}
-	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 }
 	cases := []struct {
 		id, name  string
 		o         Observed
 		outcome   Outcome
-		step      StepKind
-		reason    Reason
+		step      rollout.StepKind
+		reason    rollout.Reason
 		partition int
 	}{
-		{"", "a StatefulSet without the label is left alone", with(outdated(3), func(o *Observed) { o.Set.Managed = false }), Done, NoStep, ReasonNotManaged, unchanged},
-		{"", "a StatefulSet that does not exist is left alone", Observed{}, Done, NoStep, ReasonGone, unchanged},
-		{"", "a StatefulSet that is being deleted is left alone", with(outdated(3), func(o *Observed) { o.Set.Deleting = true }), Done, NoStep, ReasonGone, unchanged},
-		{"SS-10", "maxUnavailable 2 is refused", with(outdated(3), func(o *Observed) { o.Set.MaxUnavailable = 2 }), Blocked, StepNote, ReasonStatefulSetUnsupported, unchanged},
-		{"SS-10", "an unlocked StatefulSet with maxUnavailable 2 is locked", with(outdated(3), func(o *Observed) { o.Set.MaxUnavailable, o.Set.Partition = 2, 1 }), Stepped, StepLock, ReasonStatefulSetUnsupported, 3},
-		{"SS-13", "an outdated status is waited for", with(outdated(3), func(o *Observed) { o.Set.ObservedGeneration = 3 }), Waiting, NoStep, ReasonStatusStale, unchanged},
-		{"", "the highest outdated follower is replaced first", outdated(3), Stepped, StepReplace, ReasonReplacing, 2},
-		{"", "a leader hands over first", with(outdated(3), ledBy(2)), Stepped, StepMove, ReasonMovingLeader, unchanged},
-		{"", "then the next lower pod is replaced", with(outdated(3), updated(2)), Stepped, StepReplace, ReasonReplacing, 1},
-		{"SS-06", "an updated pod that is outdated again is replaced again", with(outdated(5), updated(3)), Stepped, StepReplace, ReasonReplacing, 4},
-		{"SS-12", "with nine members index 8 is replaced first", outdated(9), Stepped, StepReplace, ReasonReplacing, 8},
-		{"SS-17", "an idle StatefulSet that is found unlocked is locked", with(converged(3), partitionSet(0)), Stepped, StepLock, ReasonFoundUnlocked, 3},
-		{"SS-19", "a partition above replicas counts as locked", with(outdated(3), partitionSet(5)), Stepped, StepReplace, ReasonReplacing, 2},
-		{"SS-17", "a new StatefulSet that was created unlocked is locked while its pods are being created", with(forming(time.Second), partitionSet(0), missing(1, 2)), Stepped, StepLock, ReasonFoundUnlocked, 3},
-		{"SS-17", "a StatefulSet that is found unlocked is not locked while a pod is missing", with(outdated(3), partitionSet(2), missing(2)), Stepped, StepNote, ReasonFoundUnlocked, unchanged},
-		{"", "a Ready pod whose member does not answer blocks", with(outdated(3), silent(1)), Blocked, StepNote, ReasonMemberUnreachable, unchanged},
-		{"SS-16", "a StatefulSet that is found unlocked after a template change is locked first", with(outdated(3), partitionSet(1)), Stepped, StepLock, ReasonFoundUnlocked, 3},
-		{"SS-04", "Kubernetes is given time to replace the pod", replacing2(), Waiting, NoStep, ReasonReplacing, unchanged},
-		{"SS-04", "the StatefulSet is locked again if the pod is not replaced within 10 s", replacing2(later(10 * time.Second)), Stepped, StepLock, ReasonNotReplaced, 3},
-		{"SS-04", "the StatefulSet is locked again when a lower pod fails", replacing2(down(1)), Stepped, StepLock, ReasonNotReplaced, 3},
-		{"ET-21", "the StatefulSet is locked again when the pod to replace becomes the leader", replacing2(elected(2)), Stepped, StepLock, ReasonNotReplaced, 3},
-		{"SS-16", "the StatefulSet is locked again when the template changes", replacing2(newTemplate("etcd-c")), Stepped, StepLock, ReasonNotReplaced, 3},
-		{"SS-05", "the StatefulSet is not locked while the pod is missing", replacing2(missing(2)), Waiting, NoStep, ReasonPodMissing, unchanged},
-		{"SS-23", "a terminating pod that is Ready counts as missing", replacing2(terminating(2)), Waiting, NoStep, ReasonPodMissing, unchanged},
-		{"SS-05", "the StatefulSet is locked as soon as the new pod exists, even if it is Pending", replacing2(updated(2), down(2)), Stepped, StepLock, ReasonRelocked, 3},
-		{"SS-24", "a pod that keeps terminating locks and halts", replacing2(terminating(2), later(pastReadyTimeout)), Halted, StepLock, ReasonPodStuckTerminating, 3},
+		{"", "a StatefulSet without the label is left alone", with(outdated(3), func(o *Observed) { o.Set.Managed = false }), Done, rollout.NoStep, rollout.ReasonNotManaged, unchanged},
+		{"", "a StatefulSet that does not exist is left alone", Observed{}, Done, rollout.NoStep, rollout.ReasonGone, unchanged},
+		{"", "a StatefulSet that is being deleted is left alone", with(outdated(3), func(o *Observed) { o.Set.Deleting = true }), Done, rollout.NoStep, rollout.ReasonGone, unchanged},
+		{"SS-10", "maxUnavailable 2 is refused", with(outdated(3), func(o *Observed) { o.Set.MaxUnavailable = 2 }), Blocked, rollout.StepNote, rollout.ReasonStatefulSetUnsupported, unchanged},
+		{"SS-10", "an unlocked StatefulSet with maxUnavailable 2 is locked", with(outdated(3), func(o *Observed) { o.Set.MaxUnavailable, o.Set.Partition = 2, 1 }), Stepped, rollout.StepLock, rollout.ReasonStatefulSetUnsupported, 3},
+		{"SS-13", "an outdated status is waited for", with(outdated(3), func(o *Observed) { o.Set.ObservedGeneration = 3 }), Waiting, rollout.NoStep, rollout.ReasonStatusStale, unchanged},
+		{"", "the highest outdated follower is replaced first", outdated(3), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 2},
+		{"", "a leader hands over first", with(outdated(3), ledBy(2)), Stepped, rollout.StepMove, rollout.ReasonMovingLeader, unchanged},
+		{"", "then the next lower pod is replaced", with(outdated(3), updated(2)), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 1},
+		{"SS-06", "an updated pod that is outdated again is replaced again", with(outdated(5), updated(3)), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 4},
+		{"SS-12", "with nine members index 8 is replaced first", outdated(9), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 8},
+		{"SS-17", "an idle StatefulSet that is found unlocked is locked", with(converged(3), partitionSet(0)), Stepped, rollout.StepLock, rollout.ReasonFoundUnlocked, 3},
+		{"SS-19", "a partition above replicas counts as locked", with(outdated(3), partitionSet(5)), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 2},
+		{"SS-17", "a new StatefulSet that was created unlocked is locked while its pods are being created", with(forming(time.Second), partitionSet(0), missing(1, 2)), Stepped, rollout.StepLock, rollout.ReasonFoundUnlocked, 3},
+		{"SS-17", "a StatefulSet that is found unlocked is not locked while a pod is missing", with(outdated(3), partitionSet(2), missing(2)), Stepped, rollout.StepNote, rollout.ReasonFoundUnlocked, unchanged},
+		{"", "a Ready pod whose member does not answer blocks", with(outdated(3), silent(1)), Blocked, rollout.StepNote, rollout.ReasonMemberUnreachable, unchanged},
+		{"SS-16", "a StatefulSet that is found unlocked after a template change is locked first", with(outdated(3), partitionSet(1)), Stepped, rollout.StepLock, rollout.ReasonFoundUnlocked, 3},
+		{"SS-04", "Kubernetes is given time to replace the pod", replacing2(), Waiting, rollout.NoStep, rollout.ReasonReplacing, unchanged},
+		{"SS-04", "the StatefulSet is locked again if the pod is not replaced within 10 s", replacing2(later(10 * time.Second)), Stepped, rollout.StepLock, rollout.ReasonNotReplaced, 3},
+		{"SS-04", "the StatefulSet is locked again when a lower pod fails", replacing2(down(1)), Stepped, rollout.StepLock, rollout.ReasonNotReplaced, 3},
+		{"ET-21", "the StatefulSet is locked again when the pod to replace becomes the leader", replacing2(elected(2)), Stepped, rollout.StepLock, rollout.ReasonNotReplaced, 3},
+		{"SS-16", "the StatefulSet is locked again when the template changes", replacing2(newTemplate("etcd-c")), Stepped, rollout.StepLock, rollout.ReasonNotReplaced, 3},
+		{"SS-05", "the StatefulSet is not locked while the pod is missing", replacing2(missing(2)), Waiting, rollout.NoStep, rollout.ReasonPodMissing, unchanged},
+		{"SS-23", "a terminating pod that is Ready counts as missing", replacing2(terminating(2)), Waiting, rollout.NoStep, rollout.ReasonPodMissing, unchanged},
+		{"SS-05", "the StatefulSet is locked as soon as the new pod exists, even if it is Pending", replacing2(updated(2), down(2)), Stepped, rollout.StepLock, rollout.ReasonRelocked, 3},
+		{"SS-24", "a pod that keeps terminating locks and halts", replacing2(terminating(2), later(pastReadyTimeout)), Halted, rollout.StepLock, rollout.ReasonPodStuckTerminating, 3},
 		{"SS-16", "under Parallel the StatefulSet is locked at once when another pod could be replaced", with(afterStep(with(outdated(3), updated(2))), missing(1), newTemplate("etcd-c"), func(o *Observed) {
-			o.Set.Management = guard.Parallel
-		}), Stepped, StepLock, ReasonRelocked, 3},
+			o.Set.Management = snapshot.Parallel
+		}), Stepped, rollout.StepLock, rollout.ReasonRelocked, 3},
 		{"SS-02", "no pod is replaced while a lower pod is down, even under Parallel", with(outdated(5), ledBy(1), func(o *Observed) {
-			o.Set.Management, o.Pods[0].Ready, o.Pods[0].ReadyChanged = guard.Parallel, false, noon
-		}), Blocked, StepNote, ReasonGatesFailed, unchanged},
-		{"SS-03", "a broken pod that is not next blocks", with(outdated(3), ledBy(1), down(0), later(2*time.Minute), silentFor(0, 2*time.Minute)), Blocked, StepNote, ReasonOtherPodBroken, unchanged},
-		{"SS-27", "no pod is replaced while another one is being evicted", with(outdated(5), ledBy(1), terminating(0)), Blocked, StepNote, ReasonGatesFailed, unchanged},
+			o.Set.Management, o.Pods[0].Ready, o.Pods[0].ReadyChanged = snapshot.Parallel, false, noon
+		}), Blocked, rollout.StepNote, rollout.ReasonGatesFailed, unchanged},
+		{"SS-03", "a broken pod that is not next blocks", with(outdated(3), ledBy(1), down(0), later(2*time.Minute), silentFor(0, 2*time.Minute)), Blocked, rollout.StepNote, rollout.ReasonOtherPodBroken, unchanged},
+		{"SS-27", "no pod is replaced while another one is being evicted", with(outdated(5), ledBy(1), terminating(0)), Blocked, rollout.StepNote, rollout.ReasonGatesFailed, unchanged},
 		{"SS-28", "a budget that allows no disruption blocks", with(outdated(3), func(o *Observed) {
-			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "b", Forbids: "maxUnavailable: 0"}
-		}), Blocked, StepNote, ReasonGatesFailed, unchanged},
+			o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Name: "b", Forbids: "maxUnavailable: 0"}
+		}), Blocked, rollout.StepNote, rollout.ReasonGatesFailed, unchanged},
 		{"ET-07", "a member that never started blocks", with(outdated(3), func(o *Observed) {
-			o.Members[1].Peers = append(o.Members[1].Peers, guard.Peer{ID: 9})
-		}), Blocked, StepNote, ReasonMemberNeverStarted, unchanged},
-		{"ET-04", "two leaders block", with(outdated(3), func(o *Observed) { o.Members[1].Leader, o.Members[1].Term = memberID(1), 6 }), Blocked, StepNote, ReasonMembersDisagree, unchanged},
-		{"ET-11", "without a quorum no pod is replaced", with(outdated(3), down(0), down(1)), Blocked, StepNote, ReasonNoQuorum, unchanged},
-		{"ET-16", "members with different data block", with(outdated(3), func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }), Blocked, StepNote, ReasonGatesFailed, unchanged},
-		{"ET-13", "an alarm blocks before the first step", with(outdated(3), outOfSpace), Blocked, StepNote, ReasonOutOfSpace, unchanged},
+			o.Members[1].Peers = append(o.Members[1].Peers, snapshot.Peer{ID: 9})
+		}), Blocked, rollout.StepNote, rollout.ReasonMemberNeverStarted, unchanged},
+		{"ET-04", "two leaders block", with(outdated(3), func(o *Observed) { o.Members[1].Leader, o.Members[1].Term = memberID(1), 6 }), Blocked, rollout.StepNote, rollout.ReasonMembersDisagree, unchanged},
+		{"ET-11", "without a quorum no pod is replaced", with(outdated(3), down(0), down(1)), Blocked, rollout.StepNote, rollout.ReasonNoQuorum, unchanged},
+		{"ET-16", "members with different data block", with(outdated(3), func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }), Blocked, rollout.StepNote, rollout.ReasonGatesFailed, unchanged},
+		{"ET-13", "an alarm blocks before the first step", with(outdated(3), outOfSpace), Blocked, rollout.StepNote, rollout.ReasonOutOfSpace, unchanged},
 		{"SS-30", "a template that keeps changing halts", with(outdated(3), func(o *Observed) {
-			o.Record = Record{UID: "set-1", Target: "x", Seq: 4}
+			o.Record = rollout.Record{UID: "set-1", Target: "x", Seq: 4}
 			for range 10 {
-				o.Record.RecentRevisions = append(o.Record.RecentRevisions, SeenRevision{"r", noon})
+				o.Record.RecentRevisions = append(o.Record.RecentRevisions, rollout.SeenRevision{"r", noon})
 			}
-		}), Halted, StepNote, ReasonRevisionFlapping, unchanged},
-		{"", "a paused rollout replaces no pod", with(outdated(3), func(o *Observed) { o.Paused = true }), Done, StepNote, ReasonPaused, unchanged},
-		{"", "a paused StatefulSet is still locked", with(outdated(3), func(o *Observed) { o.Paused, o.Set.Partition = true, 0 }), Stepped, StepLock, ReasonFoundUnlocked, 3},
-		{"", "an approval of another template does not count", with(outdated(3), func(o *Observed) { o.Approved = oldRev }), Done, StepNote, ReasonNotApproved, unchanged},
-		{"", "an approved template is rolled out", with(outdated(3), func(o *Observed) { o.Approved = newRev }), Stepped, StepReplace, ReasonReplacing, 2},
-		{"", "a broken configuration blocks", with(outdated(3), func(o *Observed) { o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no"} }), Blocked, StepNote, ReasonConfigInvalid, unchanged},
-		{"SS-07", "the rollout is not finished before the new revision is current", with(outdated(3), updated(0, 1, 2)), Waiting, NoStep, ReasonRevisionNotCurrent, unchanged},
-		{"SS-07", "the rollout is finished when the new revision is current", with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent), Converged, StepConverge, ReasonConverged, unchanged},
+		}), Halted, rollout.StepNote, rollout.ReasonRevisionFlapping, unchanged},
+		{"", "a paused rollout replaces no pod", with(outdated(3), func(o *Observed) { o.Paused = true }), Done, rollout.StepNote, rollout.ReasonPaused, unchanged},
+		{"", "a paused StatefulSet is still locked", with(outdated(3), func(o *Observed) { o.Paused, o.Set.Partition = true, 0 }), Stepped, rollout.StepLock, rollout.ReasonFoundUnlocked, 3},
+		{"", "an approval of another template does not count", with(outdated(3), func(o *Observed) { o.Approved = oldRev }), Done, rollout.StepNote, rollout.ReasonNotApproved, unchanged},
+		{"", "an approved template is rolled out", with(outdated(3), func(o *Observed) { o.Approved = newRev }), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 2},
+		{"", "a broken configuration blocks", with(outdated(3), func(o *Observed) {
+			o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "no"}
+		}), Blocked, rollout.StepNote, rollout.ReasonConfigInvalid, unchanged},
+		{"SS-07", "the rollout is not finished before the new revision is current", with(outdated(3), updated(0, 1, 2)), Waiting, rollout.NoStep, rollout.ReasonRevisionNotCurrent, unchanged},
+		{"SS-07", "the rollout is finished when the new revision is current", with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent), Converged, rollout.StepConverge, rollout.ReasonConverged, unchanged},
 		{"SS-22", "the rollout is not finished before the cool-down is over", with(outdated(3), updated(0, 1, 2), func(o *Observed) {
 			o.Set.CurrentRevision, o.Set.MinReady, o.Pods[0].ReadyChanged = newRev, time.Minute, noon.Add(-50*time.Second)
-		}), Waiting, NoStep, ReasonCoolingDown, unchanged},
-		{"", "a converged StatefulSet is left alone", converged(3), Done, NoStep, ReasonConverged, unchanged},
-		{"PU-07", "the ownership of partition is handed back", with(converged(3), func(o *Observed) { o.OwnsPartitionField = true }), Stepped, StepGiveUpPartitionOwnership, ReasonPartitionHandedBack, unchanged},
-		{"PU-03", "a new release name without a new template is confirmed at once", with(converged(3), func(o *Observed) { o.Release = "v2" }), Converged, StepConverge, ReasonConverged, unchanged},
+		}), Waiting, rollout.NoStep, rollout.ReasonCoolingDown, unchanged},
+		{"", "a converged StatefulSet is left alone", converged(3), Done, rollout.NoStep, rollout.ReasonConverged, unchanged},
+		{"PU-07", "the ownership of partition is handed back", with(converged(3), func(o *Observed) { o.OwnsPartitionField = true }), Stepped, rollout.StepGiveUpPartitionOwnership, rollout.ReasonPartitionHandedBack, unchanged},
+		{"PU-03", "a new release name without a new template is confirmed at once", with(converged(3), func(o *Observed) { o.Release = "v2" }), Converged, rollout.StepConverge, rollout.ReasonConverged, unchanged},
 		{"SS-21", "a cluster whose pods never started blocks", with(outdated(3), down(0), down(1), down(2), func(o *Observed) {
 			for i := range o.Pods {
-				o.Pods[i].Trouble = guard.ImageTrouble
+				o.Pods[i].Trouble = snapshot.ImageTrouble
 			}
-		}), Blocked, StepNote, ReasonNeverBootstrapped, unchanged},
-		{"SS-21", "members of a new cluster may exit at first", forming(guard.DefaultLimits().HealthTimeout - 1), Waiting, NoStep, ReasonForming, unchanged},
-		{"SS-21", "members of a new cluster that keep exiting block", forming(guard.DefaultLimits().HealthTimeout), Blocked, StepNote, ReasonNeverBootstrapped, unchanged},
-		{"", "OnDelete deletes the highest follower", with(outdated(3), ledBy(2), onDelete), Stepped, StepDelete, ReasonReplacing, unchanged},
-		{"", "OnDelete moves the leader when only its pod is left", with(outdated(3), ledBy(2), updated(0, 1), onDelete), Stepped, StepMove, ReasonMovingLeader, unchanged},
-		{"", "a single voter needs allowDowntime", outdated(1), Blocked, StepNote, ReasonGatesFailed, unchanged},
-		{"", "a single voter is replaced with allowDowntime", with(outdated(1), func(o *Observed) { o.Limits.AllowDowntime = true }), Stepped, StepReplace, ReasonReplacing, 0},
-		{"KN-04", "an event of an older step takes no step", with(afterStep(outdated(3)), func(o *Observed) { o.Intent = Intent{Kind: Continue, Seq: 7} }), Done, NoStep, ReasonStaleEvent, unchanged},
-		{"KN-15", "a resume without a halt starts no rollout", with(outdated(3), func(o *Observed) { o.Intent = Intent{Kind: Resume, HaltID: "x"} }), Done, NoStep, ReasonStaleEvent, unchanged},
+		}), Blocked, rollout.StepNote, rollout.ReasonNeverBootstrapped, unchanged},
+		{"SS-21", "members of a new cluster may exit at first", forming(snapshot.DefaultLimits().HealthTimeout - 1), Waiting, rollout.NoStep, rollout.ReasonForming, unchanged},
+		{"SS-21", "members of a new cluster that keep exiting block", forming(snapshot.DefaultLimits().HealthTimeout), Blocked, rollout.StepNote, rollout.ReasonNeverBootstrapped, unchanged},
+		{"", "OnDelete deletes the highest follower", with(outdated(3), ledBy(2), onDelete), Stepped, rollout.StepDelete, rollout.ReasonReplacing, unchanged},
+		{"", "OnDelete moves the leader when only its pod is left", with(outdated(3), ledBy(2), updated(0, 1), onDelete), Stepped, rollout.StepMove, rollout.ReasonMovingLeader, unchanged},
+		{"", "a single voter needs allowDowntime", outdated(1), Blocked, rollout.StepNote, rollout.ReasonGatesFailed, unchanged},
+		{"", "a single voter is replaced with allowDowntime", with(outdated(1), func(o *Observed) { o.Limits.AllowDowntime = true }), Stepped, rollout.StepReplace, rollout.ReasonReplacing, 0},
+		{"KN-04", "an event of an older step takes no step", with(afterStep(outdated(3)), func(o *Observed) { o.Intent = Intent{Kind: Continue, Seq: 7} }), Done, rollout.NoStep, rollout.ReasonStaleEvent, unchanged},
+		{"KN-15", "a resume without a halt starts no rollout", with(outdated(3), func(o *Observed) { o.Intent = Intent{Kind: Resume, HaltID: "x"} }), Done, rollout.NoStep, rollout.ReasonStaleEvent, unchanged},
 	}
 	for _, c := range cases {
 		t.Run(strings.TrimSpace(c.id+" "+c.name), func(t *testing.T) {
@@ -128,7 +131,7 @@ func TestWaitingEndsRightAfterAFullSecond(t *testing.T) {
 	coolingDown := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
 	coolingDown.Pods[0].ReadyChanged = noon.Add(-27 * time.Second)
 	leaderMoved := outdated(3)
-	leaderMoved.Record = Record{UID: "set-1", Target: newRev, Seq: 4, Term: 5, MovedAt: noon.Add(-2 * time.Second)}
+	leaderMoved.Record = rollout.Record{UID: "set-1", Target: newRev, Seq: 4, Term: 5, MovedAt: noon.Add(-2 * time.Second)}
 	for _, o := range []Observed{coolingDown, leaderMoved} {
 		for intoSecond, want := range map[time.Duration]time.Duration{
 			0: 3050 * time.Millisecond, 700 * time.Millisecond: 2350 * time.Millisecond, 999 * time.Millisecond: 2051 * time.Millisecond} {
@@ -170,7 +173,7 @@ func TestBlockedWritesOnlyWhenOtherGatesFail(t *testing.T) {
 	if again := Next(o); again.Write != nil || again.Outcome != Blocked {
 		t.Errorf("another measured value was written: %s", again)
 	}
-	o.Alarms = []guard.Alarm{{Kind: guard.AlarmCorrupt, Text: "CORRUPT"}}
+	o.Alarms = []snapshot.Alarm{{Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"}}
 	if other := Next(o); other.Write == nil {
 		t.Errorf("a new failed gate was not written: %s", other)
 	}
@@ -180,9 +183,9 @@ func TestBlockedWritesOnlyWhenOtherGatesFail(t *testing.T) {
 // Cases SS-01 and KN-15 in test/cases.
 func TestHaltIsClearedByItsIDOrByAnotherTemplate(t *testing.T) {
 	o := newPodNotReady()
-	o.Pods[2].Trouble, o.Pods[2].Detail = guard.CrashLoop, "exit code 2"
+	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.CrashLoop, "exit code 2"
 	halt := Next(o)
-	if halt.Outcome != Halted || halt.Reason != ReasonPodBroken || halt.Write.Status.HaltID == "" {
+	if halt.Outcome != Halted || halt.Reason != rollout.ReasonPodBroken || halt.Write.Status.HaltID == "" {
 		t.Fatalf("no halt: %s", halt)
 	}
 	id := halt.Write.Status.HaltID
@@ -196,18 +199,18 @@ func TestHaltIsClearedByItsIDOrByAnotherTemplate(t *testing.T) {
 	if d := Next(with(o, resume("other"))); d.Write != nil {
 		t.Errorf("another halt's id resumed: %s", d)
 	}
-	if d := Next(with(o, resume(id))); d.Reason != ReasonResumed || d.Write.Status.HaltID != "" {
+	if d := Next(with(o, resume(id))); d.Reason != rollout.ReasonResumed || d.Write.Status.HaltID != "" {
 		t.Errorf("resume by event: %s", d)
 	}
-	if d := Next(with(o, func(o *Observed) { o.ResumeToken = id })); d.Reason != ReasonResumed || !d.Write.ClearResume {
+	if d := Next(with(o, func(o *Observed) { o.ResumeToken = id })); d.Reason != rollout.ReasonResumed || !d.Write.ClearResume {
 		t.Errorf("resume by annotation: %s", d)
 	}
 	// With the old template again, the broken pod is deleted.
 	reverted := with(o, newTemplate(oldRev))
-	if d := Next(reverted); d.Step != StepRecover || d.Effect.Kind != DeletePod || d.Effect.PodUID != "new-2" || d.Write.Partition != 2 {
+	if d := Next(reverted); d.Step != rollout.StepRecover || d.Effect.Kind != DeletePod || d.Effect.PodUID != "new-2" || d.Write.Partition != 2 {
 		t.Errorf("recovery: %s", d)
 	}
-	reverted.MayDelete = guard.No
+	reverted.MayDelete = snapshot.No
 	if d := Next(reverted); d.Outcome != Halted || !strings.Contains(d.Message, "kubectl -n db delete pod etcd-2") {
 		t.Errorf("without the right to delete pods: %s", d)
 	}
@@ -219,7 +222,7 @@ func TestAToolThatKeepsRaisingPartitionHaltsTheRollout(t *testing.T) {
 	o.OtherManagers = []string{"argocd-controller"}
 	for range o.Limits.Attempts {
 		d := Next(o)
-		if d.Step != StepReplace {
+		if d.Step != rollout.StepReplace {
 			t.Fatalf("expected a replacement: %s", d)
 		}
 		// The other tool raises the partition before Kubernetes has created the pod. So the
@@ -228,7 +231,7 @@ func TestAToolThatKeepsRaisingPartitionHaltsTheRollout(t *testing.T) {
 		o.Pods[2].UID += "x"
 	}
 	d := Next(o)
-	if d.Outcome != Halted || d.Reason != ReasonPartitionContention || !strings.Contains(d.Message, "argocd-controller") {
+	if d.Outcome != Halted || d.Reason != rollout.ReasonPartitionContention || !strings.Contains(d.Message, "argocd-controller") {
 		t.Errorf("got %s", d)
 	}
 }
@@ -242,7 +245,7 @@ func TestAFinishedRolloutGivesUpThePartitionField(t *testing.T) {
 		o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
 		o.OwnsPartitionField = owns
 		d := Next(o)
-		if d.Step != StepConverge || d.Write.GiveUpPartitionOwnership != owns || d.Write.SetPartition {
+		if d.Step != rollout.StepConverge || d.Write.GiveUpPartitionOwnership != owns || d.Write.SetPartition {
 			t.Errorf("owns the field %t: %s with %+v", owns, d, d.Write)
 		}
 		if after := Next(with(o, written(d))); after.Outcome != Done || after.Write != nil {
@@ -258,7 +261,7 @@ func TestAnOutdatedPodStartsANewRolloutToTheSameRevision(t *testing.T) {
 	o := converged(3)
 	o.Pods[2].Revision = "etcd-b"
 	d := Next(o)
-	if d.Step != StepReplace || d.Write.Record.Done || d.Write.Status.ConvergedRevision != "" {
+	if d.Step != rollout.StepReplace || d.Write.Record.Done || d.Write.Status.ConvergedRevision != "" {
 		t.Errorf("got %s with %+v", d, d.Write)
 	}
 }
@@ -268,11 +271,11 @@ func TestAnOutdatedPodStartsANewRolloutToTheSameRevision(t *testing.T) {
 // Case ET-03 in test/cases.
 func TestAfterFailedMovesTheOtherCandidateIsTried(t *testing.T) {
 	o := with(outdated(3), ledBy(2))
-	var asked []guard.ID
+	var asked []snapshot.ID
 	for range 7 { // once more than there are tries
 		d := Next(o)
 		if d.Effect.Kind != MoveLeader {
-			if d.Outcome != Halted || d.Reason != ReasonLeaderMoveFailed {
+			if d.Outcome != Halted || d.Reason != rollout.ReasonLeaderMoveFailed {
 				t.Fatalf("after %v: %s", asked, d)
 			}
 			break
@@ -285,7 +288,7 @@ func TestAfterFailedMovesTheOtherCandidateIsTried(t *testing.T) {
 		o = with(o, later(pastCallWindow))
 	}
 	m0, m1 := memberID(0), memberID(1)
-	if want := []guard.ID{m0, m1, m0, m1, m0, m1}; !slices.Equal(asked, want) {
+	if want := []snapshot.ID{m0, m1, m0, m1, m0, m1}; !slices.Equal(asked, want) {
 		t.Errorf("asked the members %v, want %v", asked, want)
 	}
 }
@@ -293,7 +296,7 @@ func TestAfterFailedMovesTheOtherCandidateIsTried(t *testing.T) {
 // etcd 3.2 has no call to move the leadership. A leader of this version hands over by itself
 // when it stops.
 func TestALeaderBefore33IsReplacedWithoutAMove(t *testing.T) {
-	for version, want := range map[string]StepKind{"3.2.9": StepReplace, "3.3.0": StepMove} {
+	for version, want := range map[string]rollout.StepKind{"3.2.9": rollout.StepReplace, "3.3.0": rollout.StepMove} {
 		o := with(outdated(3), ledBy(2))
 		o.Template.Version = "3.3.27" // etcd supports the upgrade to it from both versions
 		for i := range o.Members {
@@ -313,7 +316,7 @@ func TestALeaderMoveIsNotFinishedBeforeTheTermChanges(t *testing.T) {
 		t.Errorf("before the term changes: %s", d)
 	}
 	d := Next(with(o, elected(0), later(5*time.Second)))
-	if d.Step != StepReplace || d.Write.Record.LeaderMoves != 1 || d.Write.Record.UnplannedElections != 0 || len(d.Write.Record.MoveTries) != 0 {
+	if d.Step != rollout.StepReplace || d.Write.Record.LeaderMoves != 1 || d.Write.Record.UnplannedElections != 0 || len(d.Write.Record.MoveTries) != 0 {
 		t.Errorf("after the term has changed: %s, record %+v", d, d.Write)
 	}
 }
@@ -324,7 +327,7 @@ func TestALeaderMoveIsNotFinishedBeforeTheTermChanges(t *testing.T) {
 func TestLeaderMovesAreNotCountedAsUnplannedElections(t *testing.T) {
 	moving := afterStep(with(outdated(3), ledBy(2)), later(pastMoveCooldown)) // etcdroll asks member 2 to hand over to member 0
 	d := Next(with(moving, elected(0)))
-	if r := d.Write.Record; d.Step != StepReplace || r.LeaderMoves != 1 || r.UnplannedElections != 0 {
+	if r := d.Write.Record; d.Step != rollout.StepReplace || r.LeaderMoves != 1 || r.UnplannedElections != 0 {
 		t.Errorf("a planned move: %s, record %+v", d, r)
 	}
 	// In the end member 1 leads. So the move has failed, and it explains none of the three elections.
@@ -337,7 +340,7 @@ func TestLeaderMovesAreNotCountedAsUnplannedElections(t *testing.T) {
 	if again.Write != nil {
 		t.Errorf("an election was counted twice: %+v", again.Write.Record)
 	}
-	if d := Next(with(elections, written(d), later(time.Minute))); d.Step != StepReplace {
+	if d := Next(with(elections, written(d), later(time.Minute))); d.Step != rollout.StepReplace {
 		t.Errorf("NoRecentElection did not pass after a minute: %s", d)
 	}
 }
@@ -354,7 +357,7 @@ func TestAMemberThatCatchesUpGetsMoreTime(t *testing.T) {
 	if d := Next(with(o, applied(2, 600))); d.Outcome != Waiting {
 		t.Errorf("the member has applied more: %s", d)
 	}
-	if d := Next(o); d.Outcome != Halted || d.Reason != ReasonNotHealthy {
+	if d := Next(o); d.Outcome != Halted || d.Reason != rollout.ReasonNotHealthy {
 		t.Errorf("the member has applied nothing more: %s", d)
 	}
 }
@@ -364,15 +367,15 @@ func TestAMemberThatCatchesUpGetsMoreTime(t *testing.T) {
 // Case SS-17 in test/cases.
 func TestLockingKeepsTheStatus(t *testing.T) {
 	halted := outdated(3)
-	halted.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: ReasonPodBroken}
-	halted.Record = Record{UID: "set-1", Target: newRev, Seq: 2}
+	halted.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: rollout.ReasonPodBroken}
+	halted.Record = rollout.Record{UID: "set-1", Target: newRev, Seq: 2}
 	for name, before := range map[string]Observed{"halted": halted, "converged": converged(3)} {
 		unlocked := with(before, partitionSet(1))
 		d := Next(unlocked)
-		if d.Step != StepLock || d.Write.Status != before.Status {
+		if d.Step != rollout.StepLock || d.Write.Status != before.Status {
 			t.Errorf("%s: %s, status %+v", name, d, d.Write.Status)
 		}
-		if after := Next(with(unlocked, written(d))); after.Disruption() != InterruptsNothing || after.Step == StepResume {
+		if after := Next(with(unlocked, written(d))); after.Disruption() != InterruptsNothing || after.Step == rollout.StepResume {
 			t.Errorf("%s: the rollout went on after the lock: %s", name, after)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // The trigger calls Next with less data than the function. While Next finds nothing to do
@@ -14,12 +14,12 @@ import (
 // seenByTrigger is the observation with which the trigger decides whether to send an event. It has only the
 // StatefulSet and the metadata of the pods, because the trigger asks no member and reads no ConfigMap.
 func seenByTrigger(o Observed) Observed {
-	pods := make([]guard.Pod, len(o.Pods))
+	pods := make([]snapshot.Pod, len(o.Pods))
 	for i, p := range o.Pods {
-		pods[i] = guard.Pod{Exists: p.Exists, UID: p.UID, Owned: p.Owned, Revision: p.Revision, Terminating: p.Terminating}
+		pods[i] = snapshot.Pod{Exists: p.Exists, UID: p.UID, Owned: p.Owned, Revision: p.Revision, Terminating: p.Terminating}
 	}
-	o.Snapshot = guard.Snapshot{Now: o.Now, Set: o.Set, Pods: pods, Overrides: o.Overrides, Limits: guard.DefaultLimits()}
-	o.Intent, o.ConfigProblem, o.MayDelete, o.WhyNotCreated = Intent{}, nil, guard.Unknown, ""
+	o.Snapshot = snapshot.Snapshot{Now: o.Now, Set: o.Set, Pods: pods, Overrides: o.Overrides, Limits: snapshot.DefaultLimits()}
+	o.Intent, o.ConfigProblem, o.MayDelete, o.WhyNotCreated = Intent{}, nil, snapshot.Unknown, ""
 	o.OnlyMetadata = true
 	return o
 }

@@ -3,41 +3,9 @@ package roll
 import (
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// Phase is the value of the annotation etcdroll.dev/phase.
-type Phase string
-
-// The phases of a rollout.
-const (
-	PhaseConverged Phase = "Converged" // the rollout is finished
-	PhasePending   Phase = "Pending"   // the rollout waits for those of other StatefulSets, or for its time
-	PhaseRolling   Phase = "Rolling"
-	PhaseBlocked   Phase = "Blocked" // the next step waits for a precondition, such as a healthy member
-	PhaseHalted    Phase = "Halted"  // a step failed; a person or a new template must clear the halt
-	PhasePaused    Phase = "Paused"  // a person has paused the rollout
-)
-
-// Status has the annotations that tell people and tools about the rollout. They are
-// always written together, so that no old value remains.
-type Status struct {
-	Phase             Phase
-	ConvergedRevision string // the revision of the last finished rollout
-	ConvergedRelease  string // the annotation etcdroll.dev/release at that time
-	HaltedRevision    string
-	HaltID            string // identifies the halt; a resume must name it
-	Reason            Reason
-	Message           string // for people; never compared
-	Unauthenticated   bool   // the function accepts events without a token
-}
-
-// equalExceptMessage ignores the message. It contains measured values that change all the
-// time, and each change would cause a write.
-func (s Status) equalExceptMessage(t Status) bool {
-	s.Message, t.Message = "", ""
-	return s == t
-}
 
 // IntentKind says what an event asked for.
 type IntentKind uint8
@@ -55,12 +23,12 @@ const (
 // from the event.
 type Intent struct {
 	Kind   IntentKind
-	Seq    int64  // for Continue
-	HaltID string // for Resume
-	Hold   *Hold  // for a Check by the trigger; nil leaves the recorded one
-	Seen   Seen   // for a Check by the trigger
+	Seq    int64         // for Continue
+	HaltID string        // for Resume
+	Hold   *rollout.Hold // for a Check by the trigger; nil leaves the recorded one
+	Seen   Seen          // for a Check by the trigger
 
-	Dropped Dropped // for a Check by the trigger
+	Dropped rollout.Dropped // for a Check by the trigger
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string
@@ -70,45 +38,23 @@ type Intent struct {
 
 func (i Intent) isDrain() bool { return i.Kind == Evict && !i.CanWait }
 
-// ConfigProblem says why the configuration, or a Secret that it names, cannot be used.
-type ConfigProblem struct {
-	Reason  Reason
-	Message string
-	Setting guard.Setting // that solves the problem, if there is one
-	Command string        // that solves the problem, if there is one; Message ends with it
-
-	// HidesOverrides says that the overrides cannot be read, so it is not known which findings a person has waived.
-	HidesOverrides bool
-	// Expired says that a certificate which the pods themselves use, or its CA, is out of date.
-	Expired bool
-}
-
-// SolvedBy names the setting that solves the problem.
-func (p *ConfigProblem) SolvedBy(key, value string) *ConfigProblem {
-	p.Setting = guard.Setting{Key: key, Value: value}
-	return p
-}
-
-// Error is the message, so that functions can return the problem as an error.
-func (p *ConfigProblem) Error() string { return p.Message }
-
 // Observed is everything that a decision depends on: one live reading of the StatefulSet,
 // its pods and its members, and what the event asked for.
 type Observed struct {
-	guard.Snapshot
+	snapshot.Snapshot
 
 	Intent Intent
-	Record Record // the zero Record when there is none or it is unreadable
-	Status Status
+	Record rollout.Record // the zero Record when there is none or it is unreadable
+	Status rollout.Status
 
 	Paused         bool
 	Approved       string // the annotation etcdroll.dev/approved: the only revision that may be rolled out; empty: every one may
 	Release        string // the annotation etcdroll.dev/release: a tool names its change there, and waits until etcdroll confirms it
 	ResumeToken    string // the user's resume annotation, a halt id
-	ConfigProblem  *ConfigProblem
+	ConfigProblem  *rollout.ConfigProblem
 	OverrideDigest string // of the annotation from which Overrides come, also if it is missing
 
-	Schedule           Schedule
+	Schedule           rollout.Schedule
 	LastMemberApproved string // the annotation etcdroll.dev/last-member-approved: a revision
 	WindowWaived       string // the annotation etcdroll.dev/window-waived: a revision
 
@@ -119,19 +65,19 @@ type Observed struct {
 
 	OnlyMetadata bool // of the pods was read, as in the trigger; so it is unknown whether they are Ready
 
-	Unauthenticated    bool         // the function accepts events without a token; an annotation shows this
-	OwnsPartitionField bool         // etcdroll is a field manager that owns partition, or does not own the objects around it yet
-	OtherManagers      []string     // other field managers that own partition
-	MayDelete          guard.Answer // the right to delete pods
-	MaySetRevision     guard.Answer // the right to patch the status of the StatefulSet; read together with MayDelete
+	Unauthenticated    bool            // the function accepts events without a token; an annotation shows this
+	OwnsPartitionField bool            // etcdroll is a field manager that owns partition, or does not own the objects around it yet
+	OtherManagers      []string        // other field managers that own partition
+	MayDelete          snapshot.Answer // the right to delete pods
+	MaySetRevision     snapshot.Answer // the right to patch the status of the StatefulSet; read together with MayDelete
 
 	// DeleteRefusal has the words of the API server if RBAC allows the deletion, and a policy refuses it.
 	DeleteRefusal string
 
-	Returning *Returning    // nil unless a pod is evicted that would not get the new template
-	Starts    map[int]Start // what the record should have; nil if the members were not asked
+	Returning *Returning            // nil unless a pod is evicted that would not get the new template
+	Starts    map[int]rollout.Start // what the record should have; nil if the members were not asked
 
-	OldEntries map[string][]guard.ID // what the record should have, if Starts is set
+	OldEntries map[string][]snapshot.ID // what the record should have, if Starts is set
 
 	// WhyNotCreated is Kubernetes' reason why it cannot create a pod, or says that the reason
 	// is unknown. It is empty until the Events have been read.
@@ -144,8 +90,8 @@ type Observed struct {
 // Returning is the pod that follows an evicted one, if Kubernetes creates it from the current revision.
 type Returning struct {
 	Index     int
-	Template  guard.Template
-	Successor guard.Successor
+	Template  snapshot.Template
+	Successor snapshot.Successor
 }
 
 // MissingData is data that takes extra calls to read. The caller reads it only when Next asks for it.

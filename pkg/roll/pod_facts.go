@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // podFacts is all that the classifier knows about one pod. By default, ReplaceWindow is 10 seconds, HealthTimeout a
@@ -56,7 +56,7 @@ func (f podFacts) stranded() bool {
 }
 
 func (o *Observed) isStranded(i int) bool {
-	return o.Pod(i).Trouble == guard.Unschedulable && o.factsOf(i).stranded()
+	return o.Pod(i).Trouble == snapshot.Unschedulable && o.factsOf(i).stranded()
 }
 
 func (o *Observed) factsOf(i int) podFacts {
@@ -75,9 +75,9 @@ func (o *Observed) factsOf(i int) podFacts {
 		return f // the usual case needs no more
 	}
 
-	f.reportsTrouble = pod.Trouble != guard.NoTrouble
-	f.keepsCrashing = pod.Trouble == guard.CrashLoop
-	f.hasNoNode = pod.Trouble == guard.Unschedulable
+	f.reportsTrouble = pod.Trouble != snapshot.NoTrouble
+	f.keepsCrashing = pod.Trouble == snapshot.CrashLoop
+	f.hasNoNode = pod.Trouble == snapshot.Unschedulable
 	f.etcdMayRun = member.Reached || etcdMayRunIn(pod)
 	f.unreadyForHealthTimeout = !pod.Ready && o.Now.Sub(pod.ReadyChanged) >= o.Limits.HealthTimeout
 	tried := o.Now.Sub(chanceToStart(pod))
@@ -114,7 +114,7 @@ func (o *Observed) hasLasted(since time.Time, d time.Duration) bool {
 
 // chanceToStart is when etcd began to run, or else when the pod's node could last begin to start it. So a wait for a
 // node, or the reboot of one, uses up none of the pod's time. For a pod that still has no node, it is its creation.
-func chanceToStart(p guard.Pod) time.Time {
+func chanceToStart(p snapshot.Pod) time.Time {
 	if p.Started.IsZero() {
 		return latestOf(p.Created, p.CouldStart, p.ReadyChanged)
 	}
@@ -122,20 +122,20 @@ func chanceToStart(p guard.Pod) time.Time {
 }
 
 // etcdMayRunIn is false if Kubernetes says that etcd has not started, or cannot. The trouble of a sidecar is not etcd's.
-func etcdMayRunIn(p guard.Pod) bool {
-	runs := !p.Started.IsZero() && p.Trouble == guard.NoTrouble
+func etcdMayRunIn(p snapshot.Pod) bool {
+	runs := !p.Started.IsZero() && p.Trouble == snapshot.NoTrouble
 	return runs || p.Ready || p.SidecarFails
 }
 
 // serves says that the member answers linearizable reads, which proves that it is part of a quorum.
-func serves(m guard.Member) bool { return m.Reached && m.Read == guard.Yes }
+func serves(m snapshot.Member) bool { return m.Reached && m.Read == snapshot.Yes }
 
 func (o *Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serves) }
 
 // namedAsLeader takes the ID of a member that does not answer from the record.
 func (o *Observed) namedAsLeader(i int) bool {
 	id := cmp.Or(o.Member(i).ID, o.Record.Members[i])
-	return id != 0 && slices.ContainsFunc(o.Members, func(m guard.Member) bool { return serves(m) && m.Leader == id })
+	return id != 0 && slices.ContainsFunc(o.Members, func(m snapshot.Member) bool { return serves(m) && m.Leader == id })
 }
 
 // surelyHasNoVote rests on what Kubernetes or the member says, and never on a missing answer.
@@ -150,7 +150,7 @@ func (o *Observed) surelyHasNoVote(i int) bool {
 // probe as evidence.
 func (o *Observed) isNoVoter(i int) bool {
 	m := o.Member(i)
-	keepsUp := m.Leader != 0 && guard.Lag(o.Snapshot, m) == 0
+	keepsUp := m.Leader != 0 && snapshot.Lag(o.Snapshot, m) == 0
 	switch f := o.factsOf(i); {
 	case m.Learner, o.surelyHasNoVote(i):
 		return true
@@ -164,10 +164,10 @@ func (o *Observed) isNoVoter(i int) bool {
 func (o *Observed) readyButUnreachable(i int) bool { return o.Pod(i).Ready && !o.Member(i).Reached }
 
 // runsUnready says that etcd runs in a pod that is not Ready, so that only its member can tell the state.
-func runsUnready(p guard.Pod) bool {
+func runsUnready(p snapshot.Pod) bool {
 	inPlace := !p.Missing() && p.Owned && !p.NodeSilent
 	return inPlace && !p.Ready && !p.Started.IsZero()
 }
 
 // isDown says that the pod is down whatever its member would answer.
-func isDown(p guard.Pod) bool { return !p.Usable() && !runsUnready(p) }
+func isDown(p snapshot.Pod) bool { return !p.Usable() && !runsUnready(p) }

@@ -3,7 +3,7 @@ package roll
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file says what the state of one pod means for the others.
@@ -25,13 +25,13 @@ func (o *Observed) servingPods() []int {
 
 // lowestUnusable is noPod if all pods are usable.
 func (o *Observed) lowestUnusable() int {
-	return slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+	return slices.IndexFunc(o.Pods, func(p snapshot.Pod) bool { return !p.Usable() })
 }
 
 // heldBack says that Kubernetes would not create the pod at index i now. Under OrderedReady it waits for all lower pods.
 func (o *Observed) heldBack(i int) bool {
 	lowest := o.lowestUnusable()
-	return o.Set.Management != guard.Parallel && lowest != noPod && lowest < i
+	return o.Set.Management != snapshot.Parallel && lowest != noPod && lowest < i
 }
 
 // cannotScaleDown says that Kubernetes keeps the pods above the replicas, because a lower one is not Ready.
@@ -62,16 +62,16 @@ func (o *Observed) awaitingRepair(besides int) []int {
 
 // planFor is the plan to replace a pod. If it is down, this costs no voter, so other pods that are down do not stand in
 // the way.
-func (o *Observed) planFor(index int) guard.Plan {
+func (o *Observed) planFor(index int) snapshot.Plan {
 	if index == noPod || !o.state(index).down() {
-		return guard.Plan{Pod: index}
+		return snapshot.Plan{Pod: index}
 	}
-	return guard.Plan{Pod: index, PodBroken: true}.Despite(o.awaitingRepair(index)...)
+	return snapshot.Plan{Pod: index, PodBroken: true}.Despite(o.awaitingRepair(index)...)
 }
 
 // planOfAPerson is the plan to replace a pod whose member does not serve, whatever the state of the pod, and although
 // other members fail too.
-func (o *Observed) planOfAPerson(index int) guard.Plan {
+func (o *Observed) planOfAPerson(index int) snapshot.Plan {
 	fails := func(i int) bool { return !o.Member(i).Reached || o.hasQuorum() && !serves(o.Member(i)) }
-	return guard.Plan{Pod: index, PodBroken: true}.Despite(o.podsWhere(fails)...)
+	return snapshot.Plan{Pod: index, PodBroken: true}.Despite(o.podsWhere(fails)...)
 }

@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestAHaltKeepsItsCauseWhileANewLivenessProbeMayKillThePodAgain(t *testing.T) {
@@ -14,8 +15,8 @@ func TestAHaltKeepsItsCauseWhileANewLivenessProbeMayKillThePodAgain(t *testing.T
 		causeGone bool
 	}{{false, time.Second, false}, {false, time.Hour, true}, {true, time.Second, true}} {
 		o := with(outdated(3), updated(2), func(o *Observed) {
-			o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotReady, HaltedRevision: newRev, HaltID: "h"}
-			o.Successors = []guard.Successor{{Probation: time.Minute}, {Probation: time.Minute}, {}}
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotReady, HaltedRevision: newRev, HaltID: "h"}
+			o.Successors = []snapshot.Successor{{Probation: time.Minute}, {Probation: time.Minute}, {}}
 			o.Pods[2].Started, o.Pods[2].FirstRun = o.Now.Add(-c.ready), c.firstRun
 		})
 		if d := Next(o); d.Write == nil || d.Write.Record.Recovery == nil || d.Write.Record.Recovery.CauseGone != c.causeGone {

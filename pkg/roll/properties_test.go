@@ -8,7 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // The tests below check the invariants I1 to I9 of doc.go on random observations.
@@ -19,15 +20,15 @@ func anyObservation(t *rapid.T) Observed {
 	n := rapid.IntRange(1, 5).Draw(t, "replicas")
 	o := with(outdated(n), ledBy(rapid.IntRange(0, n-1).Draw(t, "leader")))
 	o.Limits.AllowDowntime = rapid.Bool().Draw(t, "allowDowntime")
-	o.Set.Strategy = rapid.SampledFrom([]guard.Strategy{guard.RollingUpdate, guard.RollingUpdate, guard.OnDelete}).Draw(t, "strategy")
-	o.Set.Management = rapid.SampledFrom([]guard.Management{guard.OrderedReady, guard.Parallel}).Draw(t, "management")
+	o.Set.Strategy = rapid.SampledFrom([]snapshot.Strategy{snapshot.RollingUpdate, snapshot.RollingUpdate, snapshot.OnDelete}).Draw(t, "strategy")
+	o.Set.Management = rapid.SampledFrom([]snapshot.Management{snapshot.OrderedReady, snapshot.Parallel}).Draw(t, "management")
 	o.Set.CurrentRevision = rapid.SampledFrom([]string{oldRev, newRev}).Draw(t, "current")
 	for i := range n {
 		if rapid.Bool().Draw(t, "updated") {
 			updated(i)(&o)
 		}
 	}
-	o.MaySetRevision, o.Limits.AutoResume = rapid.SampledFrom([]guard.Answer{guard.No, guard.Yes}).Draw(t, "maySet"), rapid.Bool().Draw(t, "autoResume")
+	o.MaySetRevision, o.Limits.AutoResume = rapid.SampledFrom([]snapshot.Answer{snapshot.No, snapshot.Yes}).Draw(t, "maySet"), rapid.Bool().Draw(t, "autoResume")
 	anyRecord(t, &o, n)
 	for range rapid.SampledFrom([]int{0, 0, 1, 1, 2, 3}).Draw(t, "faults") {
 		i := rapid.IntRange(0, n-1).Draw(t, "at")
@@ -43,9 +44,9 @@ func anyObservation(t *rapid.T) Observed {
 // at one index.
 var faults = []func(*rapid.T, *Observed, int){
 	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Terminating = true },
-	func(_ *rapid.T, o *Observed, i int) { o.Pods[i] = guard.Pod{} },
+	func(_ *rapid.T, o *Observed, i int) { o.Pods[i] = snapshot.Pod{} },
 	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Revision = "etcd-c" },
-	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Ready, o.Pods[i].Trouble = false, guard.CrashLoop },
+	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Ready, o.Pods[i].Trouble = false, snapshot.CrashLoop },
 	func(_ *rapid.T, o *Observed, i int) { down(i)(o) },
 	func(_ *rapid.T, o *Observed, i int) { crashing(i)(o) },
 	func(t *rapid.T, o *Observed, i int) {
@@ -56,9 +57,9 @@ var faults = []func(*rapid.T, *Observed, int){
 	func(t *rapid.T, o *Observed, i int) {
 		o.Pods[i].ReadyChanged = noon.Add(-time.Duration(rapid.IntRange(0, 70).Draw(t, "upFor")) * time.Second)
 	},
-	func(_ *rapid.T, o *Observed, i int) { o.Members[i] = guard.Member{} },
+	func(_ *rapid.T, o *Observed, i int) { o.Members[i] = snapshot.Member{} },
 	func(_ *rapid.T, o *Observed, i int) { o.Members[i].Last.Applied -= 3 },
-	func(_ *rapid.T, o *Observed, i int) { o.Members[i].Read = guard.No },
+	func(_ *rapid.T, o *Observed, i int) { o.Members[i].Read = snapshot.No },
 	func(_ *rapid.T, o *Observed, i int) { o.Members[i].Term++ },
 	func(_ *rapid.T, o *Observed, i int) { elected(i)(o) },
 	func(t *rapid.T, o *Observed, _ int) {
@@ -66,14 +67,14 @@ var faults = []func(*rapid.T, *Observed, int){
 	},
 	func(_ *rapid.T, o *Observed, _ int) { o.Set.ObservedGeneration-- },
 	func(_ *rapid.T, o *Observed, _ int) { o.Set.UpdateRevision = "etcd-c" },
-	func(_ *rapid.T, o *Observed, _ int) { o.MayDelete = guard.Unknown },
-	func(_ *rapid.T, o *Observed, _ int) { o.Set.Strategy = guard.StrategyUnknown },
+	func(_ *rapid.T, o *Observed, _ int) { o.MayDelete = snapshot.Unknown },
+	func(_ *rapid.T, o *Observed, _ int) { o.Set.Strategy = snapshot.StrategyUnknown },
 	func(_ *rapid.T, o *Observed, _ int) { o.Paused = true },
 	func(_ *rapid.T, o *Observed, _ int) { o.Approved = oldRev },
 	func(_ *rapid.T, o *Observed, _ int) { o.Release = "v2" },
 	func(_ *rapid.T, o *Observed, _ int) { o.OwnsPartitionField = true },
 	func(_ *rapid.T, o *Observed, _ int) {
-		o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "no"}
 	},
 }
 
@@ -82,12 +83,12 @@ func anyRecord(t *rapid.T, o *Observed, n int) {
 	if rapid.Bool().Draw(t, "noRecord") {
 		return
 	}
-	o.Record = Record{UID: "set-1", Seq: 3, Target: rapid.SampledFrom([]string{newRev, oldRev}).Draw(t, "recTarget"), Term: 5}
+	o.Record = rollout.Record{UID: "set-1", Seq: 3, Target: rapid.SampledFrom([]string{newRev, oldRev}).Draw(t, "recTarget"), Term: 5}
 	switch rapid.IntRange(0, 4).Draw(t, "recordState") { // 4: between two steps
 	case 0: // finished, but the status does not say so
 		o.Record.Done = true
 	case 1: // halted
-		o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: ReasonNotReady}
+		o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: rollout.ReasonNotReady}
 		o.Record.PassingHalt = true
 		o.ResumeToken = rapid.SampledFrom([]string{"", "", "h"}).Draw(t, "resume")
 	case 2: // during a step
@@ -99,15 +100,15 @@ func anyRecord(t *rapid.T, o *Observed, n int) {
 	if i := rapid.IntRange(0, 8*n).Draw(t, "evictedBefore"); i < n { // one record in eight has an eviction
 		limit := o.Limits.EvictWindow
 		age := rapid.SampledFrom([]time.Duration{0, limit - time.Second, limit, time.Hour}).Draw(t, "evictionAge")
-		o.Record.Eviction = &Eviction{Index: i, PodUID: rapid.SampledFrom([]string{o.Pods[i].UID, "gone"}).Draw(t, "evictedUID"), At: noon.Add(-age), AllowedRequest: "request-0"}
+		o.Record.Eviction = &rollout.Eviction{Index: i, PodUID: rapid.SampledFrom([]string{o.Pods[i].UID, "gone"}).Draw(t, "evictedUID"), At: noon.Add(-age), AllowedRequest: "request-0"}
 	}
 }
 
 // anyStep adds a step that is still running, at a random age.
 func anyStep(t *rapid.T, o *Observed, n int) {
 	i := rapid.IntRange(0, n-1).Draw(t, "stepIndex")
-	step := &Step{
-		Kind:      rapid.SampledFrom([]StepKind{StepReplace, StepRecover, StepDelete, StepMove, StepAwaitMissingPod}).Draw(t, "kind"),
+	step := &rollout.Step{
+		Kind:      rapid.SampledFrom([]rollout.StepKind{rollout.StepReplace, rollout.StepRecover, rollout.StepDelete, rollout.StepMove, rollout.StepAwaitMissingPod}).Draw(t, "kind"),
 		Index:     i,
 		PodUID:    rapid.SampledFrom([]string{o.Pods[i].UID, "gone"}).Draw(t, "uid"),
 		Target:    newRev,
@@ -115,7 +116,7 @@ func anyStep(t *rapid.T, o *Observed, n int) {
 		Started:   noon.Add(-rapid.SampledFrom([]time.Duration{0, 5 * time.Second, pastCallWindow, pastReplaceWindow, pastReadyTimeout}).Draw(t, "age")),
 		From:      o.Members[0].Leader, To: memberID(i), ToIndex: i,
 	}
-	if step.Kind == StepReplace || step.Kind == StepRecover {
+	if step.Kind == rollout.StepReplace || step.Kind == rollout.StepRecover {
 		o.Set.Partition = i
 	}
 	if rapid.Bool().Draw(t, "locked") {
@@ -126,12 +127,12 @@ func anyStep(t *rapid.T, o *Observed, n int) {
 
 // The tests below prove nothing if the random observations never lead to a step.
 func TestRandomObservationsLeadToEveryKindOfStep(t *testing.T) {
-	seen := map[StepKind]int{}
+	seen := map[rollout.StepKind]int{}
 	gen := rapid.Custom(anyObservation)
 	for seed := range 12_000 {
 		seen[Next(gen.Example(seed)).Step]++
 	}
-	for _, kind := range []StepKind{StepReplace, StepRecover, StepDelete, StepMove, StepLock, StepNote, StepEvict, StepSetCurrentRevision} {
+	for _, kind := range []rollout.StepKind{rollout.StepReplace, rollout.StepRecover, rollout.StepDelete, rollout.StepMove, rollout.StepLock, rollout.StepNote, rollout.StepEvict, rollout.StepSetCurrentRevision} {
 		if seen[kind] < 10 {
 			t.Errorf("only %d states led to %q: %v", seen[kind], kind, seen)
 		}
@@ -175,11 +176,11 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 			if i == d.Pod || bothAreDown(o, i, d.Pod) || waitsForItsOnlyPeer(o, i, d.Pod) {
 				continue
 			}
-			if m := o.Members[i]; !countsAsUp(o, i, d) || !m.Reached || m.Read != guard.Yes || m.Last.Applied < o.Commit {
+			if m := o.Members[i]; !countsAsUp(o, i, d) || !m.Reached || m.Read != snapshot.Yes || m.Last.Applied < o.Commit {
 				t.Fatalf("member %d is not up: %s", i, d)
 			}
 		}
-		if e := o.Record.Eviction; e != nil && e.Index != d.Pod && !e.hasBegun(o.Snapshot) && o.Now.Sub(e.At) < o.Limits.EvictWindow {
+		if e := o.Record.Eviction; e != nil && e.Index != d.Pod && !evictionHasBegun(*e, o.Snapshot) && o.Now.Sub(e.At) < o.Limits.EvictWindow {
 			t.Fatalf("pod %d may still be evicted: %s", e.Index, d)
 		}
 		if o.Set.Unlocked() && d.Effect.Kind != DeletePod {
@@ -193,7 +194,7 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 func countsAsUp(o Observed, i int, d Decision) bool {
 	p := o.Pod(i)
 	excused := o.OutOfSpace() || o.OutdatedAt(i) && !o.Pod(d.Pod).Ready
-	return p.Usable() || p.Exists && !p.Terminating && excused && d.Reason != ReasonEvicting
+	return p.Usable() || p.Exists && !p.Terminating && excused && d.Reason != rollout.ReasonEvicting
 }
 
 // bothAreDown says that the deletion of one of the pods costs no voter, so that the other need not be up.
@@ -217,7 +218,7 @@ func waitsForItsOnlyPeer(o Observed, i, peer int) bool {
 func TestFollowingNeedsGivesTheSameStepAsAProbedObservation(t *testing.T) {
 	observations := rapid.Custom(func(t *rapid.T) Observed {
 		o := anyObservation(t)
-		if o.MayDelete = guard.Yes; rapid.IntRange(0, 5).Draw(t, "outOfSpace") == 0 {
+		if o.MayDelete = snapshot.Yes; rapid.IntRange(0, 5).Draw(t, "outOfSpace") == 0 {
 			o = with(o, outOfSpace, probeFails(rapid.IntRange(0, o.Set.Replicas-1).Draw(t, "unready")))
 		}
 		return o
@@ -225,7 +226,7 @@ func TestFollowingNeedsGivesTheSameStepAsAProbedObservation(t *testing.T) {
 	for seed := range 10_000 {
 		probed := observations.Example(seed)
 		o := probed
-		o.Probed, o.Members, o.Commit, o.AlarmsRead, o.Alarms, o.MayDelete = false, nil, 0, guard.Unknown, nil, guard.Unknown
+		o.Probed, o.Members, o.Commit, o.AlarmsRead, o.Alarms, o.MayDelete = false, nil, 0, snapshot.Unknown, nil, snapshot.Unknown
 		d := Next(o)
 		for tries := 0; d.Needs != "" && tries < 2; tries++ {
 			if d.Needs == Members {
@@ -235,9 +236,9 @@ func TestFollowingNeedsGivesTheSameStepAsAProbedObservation(t *testing.T) {
 			}
 			d = Next(o)
 		}
-		step := func(d Decision) StepKind { // a note may record an election, which only the members show
-			if d.Step == StepNote {
-				return NoStep
+		step := func(d Decision) rollout.StepKind { // a note may record an election, which only the members show
+			if d.Step == rollout.StepNote {
+				return rollout.NoStep
 			}
 			return d.Step
 		}
@@ -266,8 +267,8 @@ func TestMissingDataNeverAllowsAStep(t *testing.T) {
 func silenceCountsAsDown(o, worse Observed, d Decision) bool {
 	for i := range o.Set.Replicas {
 		fellSilent := o.Member(i).Reached && !worse.Member(i).Reached
-		repaired := d.Step == StepRecover && i != d.Pod && bothAreDown(worse, i, d.Pod)
-		evicted := d.Step == StepEvict && i == d.Pod && isDownWithoutQuorum(worse, i)
+		repaired := d.Step == rollout.StepRecover && i != d.Pod && bothAreDown(worse, i, d.Pod)
+		evicted := d.Step == rollout.StepEvict && i == d.Pod && isDownWithoutQuorum(worse, i)
 		if fellSilent && (repaired || evicted) {
 			return true
 		}
@@ -283,9 +284,9 @@ func worsen(t *rapid.T, o Observed) Observed {
 	m := &o.Members[i]
 	switch rapid.IntRange(0, 13).Draw(t, "how") {
 	case 0:
-		*m = guard.Member{}
+		*m = snapshot.Member{}
 	case 1:
-		m.Read = guard.Unknown
+		m.Read = snapshot.Unknown
 	case 2:
 		m.Peers = nil
 	case 3:
@@ -295,19 +296,19 @@ func worsen(t *rapid.T, o Observed) Observed {
 	case 5:
 		m.Version = ""
 	case 6:
-		o.AlarmsRead = guard.Unknown
+		o.AlarmsRead = snapshot.Unknown
 	case 7:
 		o.Commit = 0
 	case 8:
-		o.Probed, o.Members, o.AlarmsRead, o.Commit = false, nil, guard.Unknown, 0
+		o.Probed, o.Members, o.AlarmsRead, o.Commit = false, nil, snapshot.Unknown, 0
 	case 9:
 		o.Set.ObservedGeneration--
 	case 10:
-		o.MayDelete = guard.Unknown
+		o.MayDelete = snapshot.Unknown
 	case 11:
-		o.Template.Data = guard.StorageUnknown
+		o.Template.Data = snapshot.StorageUnknown
 	case 12:
-		o.Limits = guard.Limits{} // unknown
+		o.Limits = snapshot.Limits{} // unknown
 	case 13:
 		m.Term += 3 // the members disagree about the term
 	}
@@ -357,7 +358,7 @@ func TestSinceFullSecondChangesOnlyTheWaitingTime(t *testing.T) {
 // The test tries every size, every leader and every partly finished rollout.
 // Invariant I9 in pkg/roll/doc.go.
 func TestTheLeaderMovesAsRarelyAsPossible(t *testing.T) {
-	largest := guard.MaxReplicas
+	largest := snapshot.MaxReplicas
 	if testing.Short() {
 		largest = 5 // each further member triples the time
 	}
@@ -368,8 +369,8 @@ func TestTheLeaderMovesAsRarelyAsPossible(t *testing.T) {
 				for i := range n {
 					toReplace[i] = bits&(1<<i) != 0
 				}
-				checkMoves(t, leader, toReplace, guard.RollingUpdate)
-				checkMoves(t, leader, toReplace, guard.OnDelete)
+				checkMoves(t, leader, toReplace, snapshot.RollingUpdate)
+				checkMoves(t, leader, toReplace, snapshot.OnDelete)
 			}
 		}
 	}
@@ -377,12 +378,12 @@ func TestTheLeaderMovesAsRarelyAsPossible(t *testing.T) {
 
 // fewestMoves is the smallest possible number of leader moves until no pod is outdated. Pods
 // are replaced from the highest index down, but with OnDelete the leader's pod comes last.
-func fewestMoves(leader int, toReplace []bool, strategy guard.Strategy) int {
+func fewestMoves(leader int, toReplace []bool, strategy snapshot.Strategy) int {
 	if len(toReplace) == 1 || !toReplace[leader] {
 		return 0 // no other member can take over, or the leader's pod is not replaced
 	}
 	for i := range toReplace {
-		updatedByThen := !toReplace[i] || strategy == guard.OnDelete || i > leader
+		updatedByThen := !toReplace[i] || strategy == snapshot.OnDelete || i > leader
 		if i != leader && updatedByThen {
 			return 1
 		}
@@ -392,7 +393,7 @@ func fewestMoves(leader int, toReplace []bool, strategy guard.Strategy) int {
 
 // checkMoves plays a partly finished rollout to its end, and compares the number of leader
 // moves with fewestMoves. toReplace has one entry for each pod.
-func checkMoves(t *testing.T, leader int, toReplace []bool, strategy guard.Strategy) {
+func checkMoves(t *testing.T, leader int, toReplace []bool, strategy snapshot.Strategy) {
 	o := with(outdated(len(toReplace)), ledBy(leader))
 	o.Set.Strategy, o.Limits.AllowDowntime = strategy, true
 	for i := range toReplace {
@@ -408,13 +409,13 @@ func checkMoves(t *testing.T, leader int, toReplace []bool, strategy guard.Strat
 		case d.Effect.Kind == MoveLeader:
 			moves++
 			o = with(o, elected(memberIndex(d.Effect.To)), later(pastMoveCooldown))
-		case d.Step == StepReplace || d.Step == StepDelete:
+		case d.Step == rollout.StepReplace || d.Step == rollout.StepDelete:
 			if !left[d.Pod] {
 				t.Fatalf("leader %d, to replace %v: pod %d is updated already", leader, toReplace, d.Pod)
 			}
 			left[d.Pod] = false
 			o = with(o, updated(d.Pod))
-			if strategy == guard.RollingUpdate {
+			if strategy == snapshot.RollingUpdate {
 				o = afterStep(o) // locks the StatefulSet
 			}
 		}
@@ -430,13 +431,13 @@ func checkMoves(t *testing.T, leader int, toReplace []bool, strategy guard.Strat
 // Nothing is known about the pods and the members, or not even about the StatefulSet. Next
 // still gives a decision, and that decision interrupts nothing.
 func TestNextDecidesOnAnEmptyObservation(t *testing.T) {
-	onlyManaged := guard.Set{UID: "x", Managed: true}
-	supported := guard.Set{
-		UID: "x", Managed: true, Replicas: 3, Strategy: guard.RollingUpdate, Management: guard.OrderedReady, MaxUnavailable: 1,
+	onlyManaged := snapshot.Set{UID: "x", Managed: true}
+	supported := snapshot.Set{
+		UID: "x", Managed: true, Replicas: 3, Strategy: snapshot.RollingUpdate, Management: snapshot.OrderedReady, MaxUnavailable: 1,
 		Generation: 1, ObservedGeneration: 1, UpdateRevision: "b",
 	}
-	for _, set := range []guard.Set{{}, onlyManaged, supported} {
-		d := Next(Observed{Snapshot: guard.Snapshot{Set: set}})
+	for _, set := range []snapshot.Set{{}, onlyManaged, supported} {
+		d := Next(Observed{Snapshot: snapshot.Snapshot{Set: set}})
 		if d.Disruption() != InterruptsNothing || d.Rule == "" {
 			t.Errorf("%+v: %s", set, d)
 		}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -28,7 +30,7 @@ func apart(i, j int) func(*Observed) {
 }
 
 func overrideReachable(o *Observed) {
-	o.Overrides = []guard.Override{{Gate: guard.OthersReachable, Revision: newRev, Until: noon.Add(time.Hour), Reason: "no clients"}}
+	o.Overrides = []snapshot.Override{{Gate: guard.OthersReachable, Revision: newRev, Until: noon.Add(time.Hour), Reason: "no clients"}}
 }
 
 // Case ET-43 in test/cases.
@@ -38,27 +40,27 @@ func TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce(t *testing.T) {
 	if d.Outcome != Waiting || d.Write == nil || d.Write.SetPartition || d.After == 0 {
 		t.Fatalf("%s, want a note and a wait", d)
 	}
-	if s := d.Write.Status; s.Phase != PhaseRolling || s.Reason != ReasonReconnecting || !strings.Contains(s.Message, "etcd-2") {
+	if s := d.Write.Status; s.Phase != rollout.PhaseRolling || s.Reason != rollout.ReasonReconnecting || !strings.Contains(s.Message, "etcd-2") {
 		t.Errorf("status %+v", s)
 	}
-	if d := Next(afterStep(o, later(4*time.Second))); d.Reason != ReasonReconnecting || d.Write != nil {
+	if d := Next(afterStep(o, later(4*time.Second))); d.Reason != rollout.ReasonReconnecting || d.Write != nil {
 		t.Errorf("after 4 s: %s, want a wait without a write", d)
 	}
-	dnsFails := func(o *Observed) { o.DNS = guard.DNS{} } // the record has the cache time
-	if d := Next(afterStep(o, later(5*time.Second), dnsFails)); d.Step != StepReplace || d.Pod != 1 {
+	dnsFails := func(o *Observed) { o.DNS = snapshot.DNS{} } // the record has the cache time
+	if d := Next(afterStep(o, later(5*time.Second), dnsFails)); d.Step != rollout.StepReplace || d.Pod != 1 {
 		t.Errorf("after 5 s: %s, want the next pod", d)
 	}
-	if d := Next(with(o, overrideReachable)); d.Step != StepReplace || len(d.Write.Record.Overrides) != 1 {
+	if d := Next(with(o, overrideReachable)); d.Step != rollout.StepReplace || len(d.Write.Record.Overrides) != 1 {
 		t.Errorf("with an override: %s", d)
 	}
 }
 
 func TestARefusalIsReportedOnceAndWithoutTheShortWaits(t *testing.T) {
 	justStarted := func(o *Observed) { o.Pods[1].ReadyChanged, o.DNS.CacheTime = noon, 5*time.Second }
-	if d := Next(arrived(justStarted)); d.Reason != ReasonCoolingDown {
+	if d := Next(arrived(justStarted)); d.Reason != rollout.ReasonCoolingDown {
 		t.Fatalf("without a mistake: %s", d)
 	}
-	o := afterStep(arrived(justStarted, conflict(guard.CodeFlagsInvalid)))
+	o := afterStep(arrived(justStarted, conflict(snapshot.CodeFlagsInvalid)))
 	if !slices.Equal(o.Record.BlockedBy, []string{"ChangeSafe"}) || strings.Contains(o.Status.Message, "etcd-1") {
 		t.Errorf("blocked by %q: %s", o.Record.BlockedBy, o.Status.Message)
 	}
@@ -74,7 +76,7 @@ func TestAnEvictionWaitsForClientsToo(t *testing.T) {
 	if d := Next(o); d.Outcome != Blocked || d.Write != nil || !strings.Contains(d.Message, string(guard.OthersReachable)) {
 		t.Errorf("%s, want a refusal", d)
 	}
-	if d := Next(with(o, later(5*time.Second))); d.Step != StepEvict {
+	if d := Next(with(o, later(5*time.Second))); d.Step != rollout.StepEvict {
 		t.Errorf("after 5 s: %s", d)
 	}
 }
@@ -90,7 +92,7 @@ func TestFollowersThatStayApartBlockTheRestartOfTheLeader(t *testing.T) {
 // The override lets these cases reach the choice of the new leader.
 // Case ET-44 in test/cases.
 func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
-	if d := Next(with(outdated(3), updated(1, 2), apart(1, 2), overrideReachable)); d.Reason != ReasonNoCandidate {
+	if d := Next(with(outdated(3), updated(1, 2), apart(1, 2), overrideReachable)); d.Reason != rollout.ReasonNoCandidate {
 		t.Errorf("three members: %s", d)
 	}
 	if d := Next(with(outdated(5), updated(1, 2, 3, 4), apart(4, 1), overrideReachable)); d.Effect.To != memberID(3) {
@@ -109,7 +111,7 @@ func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
 // stranded is member 1 after a move to member 2, which it cannot reach.
 func stranded(o *Observed) {
 	elected(2)(o)
-	o.Members[1].Leader, o.Members[1].Read = 0, guard.No
+	o.Members[1].Leader, o.Members[1].Read = 0, snapshot.No
 	o.Members[1].Term--
 }
 
@@ -149,7 +151,7 @@ func TestAPauseDoesNotLeaveAFollowerStranded(t *testing.T) {
 	if d := Next(with(o, later(findsNewLeaderWithin))); d.Effect.To != memberID(0) {
 		t.Errorf("the move is not undone: %s", d)
 	}
-	if d := Next(with(o, later(pastCallWindow), func(o *Observed) { o.Probed, o.Members = false, nil })); d.Reason != ReasonPaused {
+	if d := Next(with(o, later(pastCallWindow), func(o *Observed) { o.Probed, o.Members = false, nil })); d.Reason != rollout.ReasonPaused {
 		t.Errorf("an old move delays the pause: %s", d)
 	}
 }
@@ -158,18 +160,18 @@ func TestADrainDoesNotRepeatAMoveThatWasUndone(t *testing.T) {
 	o := converged(3)
 	o.Intent = Intent{Kind: Evict, PodUID: o.Pods[0].UID, Request: "request"}
 	o = afterStep(o, stranded, later(5*time.Second))
-	if d := Next(o); d.Effect.To != memberID(0) || d.Write.Status.Phase != PhaseConverged || d.Write.Record.Eviction.AllowedRequest != "" {
+	if d := Next(o); d.Effect.To != memberID(0) || d.Write.Status.Phase != rollout.PhaseConverged || d.Write.Record.Eviction.AllowedRequest != "" {
 		t.Fatalf("%s", d)
 	}
 	o = afterStep(o, later(5*time.Second))
 	o.Members = with(outdated(3), elected(2), elected(0)).Members
 	o = afterStep(o) // notes that the follower has recovered
-	if d := Next(o); d.Reason != ReasonNoCandidate || d.Write != nil || d.Effect.Kind != NoEffect {
+	if d := Next(o); d.Reason != rollout.ReasonNoCandidate || d.Write != nil || d.Effect.Kind != NoEffect {
 		t.Errorf("the next request: %s", d)
 	}
 	request := o.Intent
 	o = afterStep(with(o, later(time.Minute), func(o *Observed) { o.Intent = Intent{} }), func(o *Observed) { o.Intent = request })
-	if d := Next(o); !o.Converged() || d.Reason != ReasonNoCandidate {
+	if d := Next(o); !o.Converged() || d.Reason != rollout.ReasonNoCandidate {
 		t.Errorf("a request after the first one was forgotten (converged: %t): %s", o.Converged(), d)
 	}
 	for name, change := range map[string]func(*Observed){

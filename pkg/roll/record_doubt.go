@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -13,63 +15,31 @@ import (
 // lost reading would let a pod go that a hundred readings before it have held. This file is that memory. Each entry lasts
 // until a reading shows the opposite, and a reading that shows nothing about it changes nothing.
 
-// Doubt is what the readings of the members have shown against a drain. It is replaced as a whole, and never edited.
-type Doubt struct {
-	// ID is what a resume must name. It changes with the rest, so that a late request cannot end a newer Doubt.
-	ID string `json:"id"`
-
-	// Sick has the members that were not healthy, by the UID of their pod. So a new pod ends an entry.
-	Sick map[string]symptom `json:"sick,omitempty"`
-
-	// Faults are about etcd as a whole. They hold every voter, and no new pod ends one.
-	Faults []clusterFault `json:"faults,omitempty"`
-}
-
-// symptom says how a member was seen to be sick, and so which reading can show its recovery.
-type symptom string
-
-const (
-	// notServing is a member that did not serve or was behind. It has recovered when it serves and has caught up.
-	notServing symptom = "notServing"
-	// notAnswering is a member that was silent or without its leader while the others rejected the credentials. No reading
-	// with those credentials can show it serve, so it has recovered when it answers like the others.
-	notAnswering symptom = "notAnswering"
-)
-
-type clusterFault string
-
-const (
-	dataAlarm      clusterFault = "alarm"
-	differentData  clusterFault = "revisions"
-	wrongMembers   clusterFault = "members"
-	oldCertificate clusterFault = "certificate"
-)
-
 // faultReadings says for each fault whether a reading shows it, shows its absence, or cannot tell.
 var faultReadings = []struct {
-	fault clusterFault
+	fault rollout.ClusterFault
 	words string
-	shows func(*Observed) guard.Answer
+	shows func(*Observed) snapshot.Answer
 }{
-	{dataAlarm, "etcd had an alarm about its data", (*Observed).showsDataAlarm},
-	{differentData, "two members had different data", (*Observed).showsDifferentData},
-	{wrongMembers, "the members of etcd did not match the pods", (*Observed).showsWrongMembers},
-	{oldCertificate, "a certificate of etcd was out of date", (*Observed).showsOldCertificate},
+	{rollout.DataAlarm, "etcd had an alarm about its data", (*Observed).showsDataAlarm},
+	{rollout.DifferentData, "two members had different data", (*Observed).showsDifferentData},
+	{rollout.WrongMembers, "the members of etcd did not match the pods", (*Observed).showsWrongMembers},
+	{rollout.OldCertificate, "a certificate of etcd was out of date", (*Observed).showsOldCertificate},
 }
 
 // noteDoubt ends the Doubt that a person has resumed, and adds what the reading shows.
-func (r *Record) noteDoubt(o *Observed) {
+func noteDoubt(r *rollout.Record, o *Observed) {
 	if o.ResumesDoubt() || o.forgetsMismatch() {
 		r.Doubt = nil
 	}
 	if !o.Probed {
 		return
 	}
-	var before Doubt
+	var before rollout.Doubt
 	if r.Doubt != nil {
 		before = *r.Doubt
 	}
-	now := Doubt{ID: "doubt-" + strconv.FormatInt(r.Seq, 10)}
+	now := rollout.Doubt{ID: "doubt-" + strconv.FormatInt(r.Seq, 10)}
 	for i, pod := range o.Pods {
 		if s := o.symptomOf(i, before.Sick[pod.UID]); s != "" {
 			now.Sick = copied(now.Sick)
@@ -77,7 +47,7 @@ func (r *Record) noteDoubt(o *Observed) {
 		}
 	}
 	for _, f := range faultReadings {
-		if shows := f.shows(o); shows == guard.Yes || shows == guard.Unknown && slices.Contains(before.Faults, f.fault) {
+		if shows := f.shows(o); shows == snapshot.Yes || shows == snapshot.Unknown && slices.Contains(before.Faults, f.fault) {
 			now.Faults = append(now.Faults, f.fault)
 		}
 	}
@@ -90,30 +60,30 @@ func (r *Record) noteDoubt(o *Observed) {
 }
 
 // symptomOf is "" unless this reading shows the member to be sick, or says nothing against the earlier symptom.
-func (o *Observed) symptomOf(i int, earlier symptom) symptom {
+func (o *Observed) symptomOf(i int, earlier rollout.Symptom) rollout.Symptom {
 	m := o.Member(i)
-	keepsUp := guard.Lag(o.Snapshot, m) == 0
+	keepsUp := snapshot.Lag(o.Snapshot, m) == 0
 	onlyRejects := rejectsCredentials(m) && (!m.Reached || m.Leader != 0 && keepsUp)
 	switch {
-	case o.isSeenHealthy(i), onlyRejects && earlier == notAnswering:
+	case o.isSeenHealthy(i), onlyRejects && earlier == rollout.NotAnswering:
 		return ""
 	case onlyRejects, serves(m) && !m.Learner && keepsUp: // the second lacks only the leader's index to compare with
 		return earlier
 	case !o.anyPod(o.hasAnswered), !o.hasHadTimeToJoin(i):
 		return earlier
-	case earlier != notServing && !o.hasQuorum() && slices.ContainsFunc(o.Members, rejectsCredentials):
-		return notAnswering
+	case earlier != rollout.NotServing && !o.hasQuorum() && slices.ContainsFunc(o.Members, rejectsCredentials):
+		return rollout.NotAnswering
 	}
-	return notServing
+	return rollout.NotServing
 }
 
 func (o *Observed) isSeenHealthy(i int) bool {
 	m := o.Member(i)
-	return serves(m) && !m.Learner && o.Commit > 0 && guard.Lag(o.Snapshot, m) == 0
+	return serves(m) && !m.Learner && o.Commit > 0 && snapshot.Lag(o.Snapshot, m) == 0
 }
 
-func rejectsCredentials(m guard.Member) bool {
-	return m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
+func rejectsCredentials(m snapshot.Member) bool {
+	return m.Problem == snapshot.CertificateRefused || m.Problem == snapshot.Unauthenticated || m.Problem == snapshot.PermissionDenied
 }
 
 func (o *Observed) hasAnswered(i int) bool {
@@ -129,47 +99,47 @@ func (o *Observed) hasHadTimeToJoin(i int) bool {
 }
 
 // seenOrExcluded turns what a reading has found into an answer. isComplete says that it would have found the fault.
-func seenOrExcluded(isSeen, isComplete bool) guard.Answer {
+func seenOrExcluded(isSeen, isComplete bool) snapshot.Answer {
 	switch {
 	case isSeen:
-		return guard.Yes
+		return snapshot.Yes
 	case isComplete:
-		return guard.No
+		return snapshot.No
 	}
-	return guard.Unknown
+	return snapshot.Unknown
 }
 
-func (o *Observed) showsDataAlarm() guard.Answer {
-	wasRead := o.AlarmsRead == guard.Yes && o.anyPod(o.hasShownLife)
+func (o *Observed) showsDataAlarm() snapshot.Answer {
+	wasRead := o.AlarmsRead == snapshot.Yes && o.anyPod(o.hasShownLife)
 	return seenOrExcluded(wasRead && slices.ContainsFunc(o.Alarms, isAboutData), wasRead)
 }
 
 // isAboutData is false for a full database, which puts no copy in doubt.
-func isAboutData(a guard.Alarm) bool { return a.Kind != guard.AlarmNoSpace }
+func isAboutData(a snapshot.Alarm) bool { return a.Kind != snapshot.AlarmNoSpace }
 
 // showsDifferentData covers the time until a second reading confirms a Mismatch, because that one may be lost.
-func (o *Observed) showsDifferentData() guard.Answer {
+func (o *Observed) showsDifferentData() snapshot.Answer {
 	contradictsAnother := func(i int) bool {
-		return slices.ContainsFunc(o.Members[:min(i, len(o.Members))], func(m guard.Member) bool { return guard.Contradict(m, o.Member(i)) })
+		return slices.ContainsFunc(o.Members[:min(i, len(o.Members))], func(m snapshot.Member) bool { return snapshot.Contradict(m, o.Member(i)) })
 	}
 	return seenOrExcluded(o.anyPod(contradictsAnother), o.everyPod(o.isSeenHealthy))
 }
 
 // showsWrongMembers finds a voter without a pod, and a pod that serves a cluster of its own. It needs the lists of all
 // members, because the gate also fails for a missing answer.
-func (o *Observed) showsWrongMembers() guard.Answer {
+func (o *Observed) showsWrongMembers() snapshot.Answer {
 	if !o.everyPod(func(i int) bool { return serves(o.Member(i)) && o.Member(i).Peers != nil }) {
-		return guard.Unknown
+		return snapshot.Unknown
 	}
-	verdict := guard.JudgeGate(guard.MembershipMatches, withoutHarmless(o.Snapshot, false), guard.HealthOnly)
+	verdict := guard.JudgeGate(guard.MembershipMatches, withoutHarmless(o.Snapshot, false), snapshot.HealthOnly)
 	return seenOrExcluded(!verdict.Passed, true)
 }
 
-func (o *Observed) showsOldCertificate() guard.Answer {
+func (o *Observed) showsOldCertificate() snapshot.Answer {
 	return seenOrExcluded(slices.ContainsFunc(o.Members, hasOldCertificate), o.everyPod(o.hasAnswered))
 }
 
-func hasOldCertificate(m guard.Member) bool { return m.CertificateExpired || m.OutdatedCA }
+func hasOldCertificate(m snapshot.Member) bool { return m.CertificateExpired || m.OutdatedCA }
 
 func (o *Observed) everyPod(match func(i int) bool) bool {
 	return len(o.Pods) > 0 && len(o.podsWhere(match)) == len(o.Pods)
@@ -207,7 +177,7 @@ func (v *view) whyDoubted(index int) string {
 	}
 	var seen []string
 	for _, f := range faultReadings {
-		isUnseen := blind || f.fault == dataAlarm && f.shows(&v.o) == guard.Unknown
+		isUnseen := blind || f.fault == rollout.DataAlarm && f.shows(&v.o) == snapshot.Unknown
 		if isUnseen && slices.Contains(doubt.Faults, f.fault) {
 			seen = append(seen, f.words)
 		}

@@ -5,11 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func lacksPeers(i int) func(*Observed) {
-	return func(o *Observed) { o.Members[i].Leader, o.Members[i].Read = 0, guard.No }
+	return func(o *Observed) { o.Members[i].Leader, o.Members[i].Read = 0, snapshot.No }
 }
 
 func lagsBehind(i int) func(*Observed) {
@@ -17,24 +18,24 @@ func lagsBehind(i int) func(*Observed) {
 }
 
 func raisesCorrupt(o *Observed) {
-	o.Alarms = []guard.Alarm{{Member: memberID(2), Kind: guard.AlarmCorrupt, Text: "CORRUPT"}}
+	o.Alarms = []snapshot.Alarm{{Member: memberID(2), Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"}}
 }
 
 // readsHealthy is a whole reading of healthy members.
 func readsHealthy(o *Observed) {
 	healthy := outdated(len(o.Pods))
-	o.Members, o.Commit, o.AlarmsRead, o.Alarms, o.ConfigProblem = healthy.Members, healthy.Commit, guard.Yes, nil, nil
+	o.Members, o.Commit, o.AlarmsRead, o.Alarms, o.ConfigProblem = healthy.Members, healthy.Commit, snapshot.Yes, nil, nil
 }
 
 // lostReadings are the ways in which a reading shows no member. Each replaces the reading before it.
 var lostReadings = map[string]func(*Observed){
-	"timeouts":                   cutOffFromAll(guard.TimedOut),
-	"refused connections":        cutOffFromAll(guard.Unreachable),
-	"a proxy that is no etcd":    cutOffFromAll(guard.OtherProblem),
-	"rejected certificates":      cutOffFromAll(guard.CertificateRefused),
-	"a rejected password":        cutOffFromAll(guard.Unauthenticated),
+	"timeouts":                   cutOffFromAll(snapshot.TimedOut),
+	"refused connections":        cutOffFromAll(snapshot.Unreachable),
+	"a proxy that is no etcd":    cutOffFromAll(snapshot.OtherProblem),
+	"rejected certificates":      cutOffFromAll(snapshot.CertificateRefused),
+	"a rejected password":        cutOffFromAll(snapshot.Unauthenticated),
 	"only Status needs no login": func(o *Observed) { readsHealthy(o); rejectsLogin(o) },
-	"a missing Secret":           func(o *Observed) { blind(o); cannotAsk(ConfigProblem{})(o) },
+	"a missing Secret":           func(o *Observed) { blind(o); cannotAsk(rollout.ConfigProblem{})(o) },
 	"settings without TLS":       func(o *Observed) { blind(o); lostSettings(o) },
 }
 
@@ -77,7 +78,7 @@ func TestWhatAReadingHasShownOutlastsAnyNumberOfLostOnes(t *testing.T) {
 		"a template has come since": {with(idle(timesOut(2)), newTemplate("etcd-next")), "etcd-2 was not healthy"},
 		"the alarm CORRUPT":         {idle(raisesCorrupt), "alarm about its data"},
 		"one contradiction":         {idle(func(o *Observed) { o.Members[2].First.Revision, o.Members[2].Last.Revision = 800, 800 }), "different data"},
-		"a voter without a pod":     {idle(listsAlso(guard.Peer{ID: 9})), "did not match the pods"},
+		"a voter without a pod":     {idle(listsAlso(snapshot.Peer{ID: 9})), "did not match the pods"},
 		"a cluster of its own":      {idle(func(o *Observed) { o.Members[2].Cluster = 8 }), "did not match the pods"},
 	} {
 		for how, lost := range lostReadings {
@@ -129,11 +130,11 @@ func TestAReadingEndsOnlyTheDoubtThatItCouldHaveShown(t *testing.T) {
 			t.Errorf("%s that is over: %+v", name, seen.Record.Doubt)
 		}
 	}
-	if d := Next(with(alarm, readsHealthy, evict(1), func(o *Observed) { o.AlarmsRead = guard.Unknown })); d.Outcome != Blocked {
+	if d := Next(with(alarm, readsHealthy, evict(1), func(o *Observed) { o.AlarmsRead = snapshot.Unknown })); d.Outcome != Blocked {
 		t.Errorf("only the call for the alarms is lost: %s", d)
 	}
 	expired := refused(t, with(converged(3), blind, func(o *Observed) { o.Members[2].CertificateExpired = true }))
-	if mayGo(with(expired, blind), 1) || !mayGo(with(expired, cutOffFromAll(guard.Unauthenticated)), 1) {
+	if mayGo(with(expired, blind), 1) || !mayGo(with(expired, cutOffFromAll(snapshot.Unauthenticated)), 1) {
 		t.Error("an expired certificate must hold the drain until each member has shown a valid one")
 	}
 	// Without the leader's answer, nothing shows how far etcd-2 is behind.
@@ -145,7 +146,7 @@ func TestAReadingEndsOnlyTheDoubtThatItCouldHaveShown(t *testing.T) {
 
 // Case SS-52 in test/cases.
 func TestAMemberThatIsSilentWhileOthersRejectTheCredentialsHoldsADrain(t *testing.T) {
-	for _, problem := range []guard.Problem{guard.CertificateRefused, guard.Unauthenticated, guard.PermissionDenied} {
+	for _, problem := range []snapshot.Problem{snapshot.CertificateRefused, snapshot.Unauthenticated, snapshot.PermissionDenied} {
 		o := refused(t, with(converged(3), cutOffFromAll(problem), timesOut(2)))
 		if mayGo(o, 1) || mayGo(with(o, blind), 1) || !mayGo(o, 2) {
 			t.Errorf("problem %d: %+v", problem, o.Record.Doubt)
@@ -223,7 +224,7 @@ func TestADoubtThatAToolDropsReturnsToTheRecord(t *testing.T) {
 	o := with(refused(t, with(converged(3), timesOut(2))), blind)
 	told := o.AtStake()
 	told.ID = "loss"
-	dropped := with(o, func(o *Observed) { o.Record, o.Status, o.Intent.Dropped = Record{}, Status{}, told })
+	dropped := with(o, func(o *Observed) { o.Record, o.Status, o.Intent.Dropped = rollout.Record{}, rollout.Status{}, told })
 	copied := with(o, func(o *Observed) { o.Set.UID = "set-2" })
 	for name, o := range map[string]Observed{"the trigger tells it": dropped, "a copy has the record": copied} {
 		if !told.Matters() || mayGo(afterStep(o), 1) {

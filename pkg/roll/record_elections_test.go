@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -20,12 +21,12 @@ func TestALateMoveIsNoUnplannedElection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := afterStep(with(movingToMember2(), later(pastCallWindow), meanwhile))
-			if o.Record.Step != nil || o.Status.Phase != PhaseBlocked {
+			if o.Record.Step != nil || o.Status.Phase != rollout.PhaseBlocked {
 				t.Fatalf("step %+v, status %+v", o.Record.Step, o.Status)
 			}
 			o.Members = with(outdated(3), elected(2)).Members
 			d := Next(o)
-			if r := d.Write.Record; d.Step != StepReplace || r.LeaderMoves != 1 || r.UnplannedElections != 0 || len(r.MoveTries) != 0 {
+			if r := d.Write.Record; d.Step != rollout.StepReplace || r.LeaderMoves != 1 || r.UnplannedElections != 0 || len(r.MoveTries) != 0 {
 				t.Errorf("%s; record %+v", d, r)
 			}
 		})
@@ -109,10 +110,10 @@ func TestTheEndOfAPauseCausesNoEndlessWrites(t *testing.T) {
 	for i := range o.Pods {
 		o.Pods[i].Revision = o.Set.UpdateRevision
 	}
-	o.Members[1].Read = guard.No
-	o.Status = Status{Phase: PhasePaused, Reason: ReasonPaused}
-	o.Record = Record{UID: o.Set.UID, Seq: 4, Target: o.Set.UpdateRevision, Term: o.AgreedTerm(), UnwatchedSince: o.Now.Add(-time.Minute)}
-	if d := Next(afterStep(o)); d.Reason != ReasonForming || d.Write != nil {
+	o.Members[1].Read = snapshot.No
+	o.Status = rollout.Status{Phase: rollout.PhasePaused, Reason: rollout.ReasonPaused}
+	o.Record = rollout.Record{UID: o.Set.UID, Seq: 4, Target: o.Set.UpdateRevision, Term: o.AgreedTerm(), UnwatchedSince: o.Now.Add(-time.Minute)}
+	if d := Next(afterStep(o)); d.Reason != rollout.ReasonForming || d.Write != nil {
 		t.Errorf("%s, with the write %+v", d, d.Write)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // storedFields has each field of the record by its name. Those of Jobs count one by one.
-func storedFields(r *Record) map[string]reflect.Value {
+func storedFields(r *rollout.Record) map[string]reflect.Value {
 	fields := map[string]reflect.Value{}
 	for prefix, holder := range map[string]any{"": r, "Jobs.": &r.Jobs} {
 		value := reflect.ValueOf(holder).Elem()
@@ -20,9 +22,9 @@ func storedFields(r *Record) map[string]reflect.Value {
 }
 
 func TestEachStoredFieldDeclaresItsLifetimeOnce(t *testing.T) {
-	var r Record
+	var r rollout.Record
 	declared := map[any]int{}
-	for _, l := range r.lifetimes() {
+	for _, l := range r.Lifetimes() {
 		for _, pointer := range l.Fields {
 			declared[pointer]++
 		}
@@ -35,21 +37,21 @@ func TestEachStoredFieldDeclaresItsLifetimeOnce(t *testing.T) {
 }
 
 func TestEachFieldThatIsDangerousToLoseIsAtStake(t *testing.T) {
-	examples := []Record{
+	examples := []rollout.Record{
 		{UID: "set", Target: newRev, Base: oldRev, BlockedBy: []string{"ChangeSafe"}, Findings: []string{"DataMoves"}},
-		{Target: newRev, Done: true, Mismatch: Mismatch{Confirmed: true}},
-		{Target: newRev, Jobs: Jobs{Current: &Job{Name: "backup"}, Owed: []int{2}}},
-		{Target: newRev, Done: true, Doubt: &Doubt{ID: "doubt-1"}},
-		{Jobs: Jobs{Refused: true}},
-		{Jobs: Jobs{Rehearsal: &Rehearsal{Failure: "it crashes"}}},
+		{Target: newRev, Done: true, Mismatch: rollout.Mismatch{Confirmed: true}},
+		{Target: newRev, Jobs: rollout.Jobs{Current: &rollout.Job{Name: "backup"}, Owed: []int{2}}},
+		{Target: newRev, Done: true, Doubt: &rollout.Doubt{ID: "doubt-1"}},
+		{Jobs: rollout.Jobs{Refused: true}},
+		{Jobs: rollout.Jobs{Rehearsal: &rollout.Rehearsal{Failure: "it crashes"}}},
 	}
-	halted := Status{Phase: PhaseHalted, Reason: ReasonHookFailed, HaltID: "halt", HaltedRevision: newRev}
-	var r Record
+	halted := rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonHookFailed, HaltID: "halt", HaltedRevision: newRev}
+	var r rollout.Record
 	for name, field := range storedFields(&r) {
-		isDeclared := slices.ContainsFunc(r.lifetimes(), func(l lifetime) bool {
-			return l.Traits&atStake != 0 && slices.Contains(l.Fields, field.Addr().Interface())
+		isDeclared := slices.ContainsFunc(r.Lifetimes(), func(l rollout.Lifetime) bool {
+			return l.Traits&rollout.AtStake != 0 && slices.Contains(l.Fields, field.Addr().Interface())
 		})
-		isMissed := slices.ContainsFunc(examples, func(example Record) bool {
+		isMissed := slices.ContainsFunc(examples, func(example rollout.Record) bool {
 			o := Observed{Record: example, Status: halted}
 			before := o.AtStake()
 			storedFields(&o.Record)[name].SetZero()
@@ -62,12 +64,12 @@ func TestEachFieldThatIsDangerousToLoseIsAtStake(t *testing.T) {
 }
 
 func TestEditingACloneLeavesTheRecordAlone(t *testing.T) {
-	record := func() Record {
-		return Record{Step: &Step{Index: 2}, Attempts: map[int]int{2: 1}, Stops: []Stop{{Phase: PhaseBlocked}}}
+	record := func() rollout.Record {
+		return rollout.Record{Step: &rollout.Step{Index: 2}, Attempts: map[int]int{2: 1}, Stops: []rollout.Stop{{Phase: rollout.PhaseBlocked}}}
 	}
 	original := record()
-	clone := original.clone()
-	clone.Step.Index, clone.Attempts[2], clone.Stops[0].Until, clone.Pods[1] = 1, 2, noon, PodRecord{Began: noon}
+	clone := original.Clone()
+	clone.Step.Index, clone.Attempts[2], clone.Stops[0].Until, clone.Pods[1] = 1, 2, noon, rollout.PodRecord{Began: noon}
 	if !reflect.DeepEqual(original, record()) {
 		t.Errorf("%+v", original)
 	}

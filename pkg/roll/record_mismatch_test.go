@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -12,8 +14,8 @@ func underLoad(lost int64) func(*Observed) {
 	return func(o *Observed) {
 		for i := range o.Members {
 			m, late := &o.Members[i], int64(i)
-			m.First = guard.Sample{Applied: uint64(1000 + late), Revision: 900 + late}
-			m.Last = guard.Sample{Applied: uint64(1050 + late), Revision: 950 + late}
+			m.First = snapshot.Sample{Applied: uint64(1000 + late), Revision: 900 + late}
+			m.Last = snapshot.Sample{Applied: uint64(1050 + late), Revision: 950 + late}
 		}
 		o.Members[1].First.Revision -= lost
 		o.Members[1].Last.Revision -= lost
@@ -22,7 +24,7 @@ func underLoad(lost int64) func(*Observed) {
 
 func atRest(o *Observed) {
 	for i := range o.Members {
-		o.Members[i].First = guard.Sample{Applied: 2000, Revision: 1900}
+		o.Members[i].First = snapshot.Sample{Applied: 2000, Revision: 1900}
 		o.Members[i].Last = o.Members[i].First
 	}
 }
@@ -37,7 +39,7 @@ func TestLostWritesShowUnderLoad(t *testing.T) {
 	if d := Next(with(outdated(3), underLoad(200))); d.Outcome != Blocked || d.Verdict.Get(guard.RevisionsConsistent).Passed {
 		t.Errorf("with lost writes: %s", d)
 	}
-	if d := Next(with(outdated(3), underLoad(0))); d.Step != StepReplace {
+	if d := Next(with(outdated(3), underLoad(0))); d.Step != rollout.StepReplace {
 		t.Errorf("a busy cluster does not roll: %s", d)
 	}
 }
@@ -53,11 +55,11 @@ func TestAConfirmedDifferenceOutlastsProbesThatCannotCompare(t *testing.T) {
 			*o = afterStep(with(*o, down(1)), func(o *Observed) { o.Members[1], o.Pods[1] = member(1, 3), pod(1, oldRev) }, underLoad(20))
 		},
 		"a resumed halt": func(o *Observed) {
-			o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotHealthy, HaltedRevision: newRev, HaltID: "halt"}
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotHealthy, HaltedRevision: newRev, HaltID: "halt"}
 			o.ResumeToken = "halt"
 		},
 	} {
-		if d := Next(afterStep(with(remembersAMismatch(), change))); d.Outcome != Blocked || d.Reason != ReasonDataMismatch {
+		if d := Next(afterStep(with(remembersAMismatch(), change))); d.Outcome != Blocked || d.Reason != rollout.ReasonDataMismatch {
 			t.Errorf("after %s: %s", name, d)
 		}
 	}
@@ -70,7 +72,7 @@ func TestARememberedDifferenceHasAWayOut(t *testing.T) {
 		"a replacement": func(o *Observed) {
 			o.Members[1].ID = 77
 			for i := range o.Members {
-				o.Members[i].Peers = []guard.Peer{{ID: 100, Name: "etcd-0"}, {ID: 77, Name: "etcd-1"}, {ID: 102, Name: "etcd-2"}}
+				o.Members[i].Peers = []snapshot.Peer{{ID: 100, Name: "etcd-0"}, {ID: 77, Name: "etcd-1"}, {ID: 102, Name: "etcd-2"}}
 			}
 		},
 		"a restore": func(o *Observed) {
@@ -82,7 +84,7 @@ func TestARememberedDifferenceHasAWayOut(t *testing.T) {
 		},
 	} {
 		o := with(remembersAMismatch(), change)
-		if d, after := Next(o), afterStep(o); d.Step != StepReplace || after.Record.Mismatch.Confirmed || after.ResumeToken != "" {
+		if d, after := Next(o), afterStep(o); d.Step != rollout.StepReplace || after.Record.Mismatch.Confirmed || after.ResumeToken != "" {
 			t.Errorf("after %s: %s; %+v, request %q", name, d, after.Record.Mismatch, after.ResumeToken)
 		}
 	}
@@ -91,7 +93,7 @@ func TestARememberedDifferenceHasAWayOut(t *testing.T) {
 func TestAResumeDoesNotPassADifferenceThatStillShows(t *testing.T) {
 	o := with(remembersAMismatch(), underLoad(200))
 	o.ResumeToken = o.MismatchToken()
-	if d := Next(afterStep(o)); d.Reason != ReasonDataMismatch {
+	if d := Next(afterStep(o)); d.Reason != rollout.ReasonDataMismatch {
 		t.Error(d)
 	}
 }
@@ -99,10 +101,10 @@ func TestAResumeDoesNotPassADifferenceThatStillShows(t *testing.T) {
 // Case ET-16 in test/cases.
 func TestOneProbeOnlyRaisesASuspicion(t *testing.T) {
 	once := afterStep(with(outdated(3), underLoad(200)), underLoad(0), later(2*time.Second))
-	if d := Next(once); d.Outcome != Blocked || d.Reason == ReasonDataMismatch {
+	if d := Next(once); d.Outcome != Blocked || d.Reason == rollout.ReasonDataMismatch {
 		t.Errorf("right after it: %s", d)
 	}
-	if d := Next(afterStep(once, later(time.Minute))); d.Step != StepReplace {
+	if d := Next(afterStep(once, later(time.Minute))); d.Step != rollout.StepReplace {
 		t.Errorf("a minute later: %s", d)
 	}
 }
@@ -113,18 +115,18 @@ func evictionOf(i int) func(*Observed) {
 
 // Case ET-16 in test/cases.
 func TestTheMemoryOfADifferenceHoldsNoDrain(t *testing.T) {
-	if d := Next(with(remembersAMismatch(), evictionOf(2))); d.Step != StepEvict || !d.Write.Record.Mismatch.Confirmed {
+	if d := Next(with(remembersAMismatch(), evictionOf(2))); d.Step != rollout.StepEvict || !d.Write.Record.Mismatch.Confirmed {
 		t.Errorf("with the memory alone: %s", d)
 	}
 	if d := Next(with(remembersAMismatch(), evictionOf(0))); d.Effect.Kind != MoveLeader {
 		t.Errorf("for the leader: %s", d)
 	}
 	inStep := afterStep(afterStep(with(onePodReplaced(), underLoad(200))), underLoad(20), later(time.Hour))
-	if d := Next(with(inStep, evictionOf(1))); d.Step != StepEvict || !d.Write.Record.Mismatch.Confirmed {
+	if d := Next(with(inStep, evictionOf(1))); d.Step != rollout.StepEvict || !d.Write.Record.Mismatch.Confirmed {
 		t.Errorf("at the end of a step: %s", d)
 	}
 	seen := with(converged(3), underLoad(200), evictionOf(2))
-	if d := Next(seen); d.Outcome != Blocked || d.Reason == ReasonDataMismatch {
+	if d := Next(seen); d.Outcome != Blocked || d.Reason == rollout.ReasonDataMismatch {
 		t.Errorf("after one probe: %s", d)
 	}
 	if o := afterStep(afterStep(seen)); !o.Record.Mismatch.Confirmed || !o.Converged() {
@@ -158,11 +160,11 @@ func TestAConfirmedDifferenceOutlastsTheAnnotations(t *testing.T) {
 		"idle, and with a new image": with(idle, replacedByATool, newTemplate("etcd-3")),
 	} {
 		o = afterStep(o, func(o *Observed) { o.Intent = Intent{} })
-		if o = afterStep(o); o.Status.Reason != ReasonDataMismatch || !o.Set.StatusCurrent() || o.Set.Unlocked() {
+		if o = afterStep(o); o.Status.Reason != rollout.ReasonDataMismatch || !o.Set.StatusCurrent() || o.Set.Unlocked() {
 			t.Errorf("%s: %+v", name, o.Status)
 		}
 		o.ResumeToken = o.MismatchToken()
-		if d := Next(o); d.Step != StepReplace {
+		if d := Next(o); d.Step != rollout.StepReplace {
 			t.Errorf("%s, after a resume: %s", name, d)
 		}
 	}

@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file records what the classifier needs, and one observation cannot show.
 
 // noteMissingPod records since when Kubernetes fails to create a pod from the old template, because a pod that does not
 // exist has no time of its own.
-func (r *Record) noteMissingPod(o *Observed) {
+func noteMissingPod(r *rollout.Record, o *Observed) {
 	if o.OnlyMetadata { // which does not show whether a pod is held back
 		return
 	}
-	missing := o.anyPod(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !r.awaitsPod(i) })
+	missing := o.anyPod(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !awaitsPod(*r, i) })
 	getsOldTemplate := !o.RecreatesWithNewTemplate() && !o.Set.Unlocked()
 	if missing && getsOldTemplate && !o.NeedsPerson() {
 		r.MissingSince = cmp.Or(r.MissingSince, o.Now)
@@ -60,7 +61,7 @@ func (o *Observed) uncheckedFor(silentSince time.Time) time.Duration {
 }
 
 // noteSilences records since when members that may run have not served. One good answer ends a silence.
-func (r *Record) noteSilences(o *Observed) {
+func noteSilences(r *rollout.Record, o *Observed) {
 	if o.NeedsPerson() || len(o.Outdated()) == 0 { // nobody may ask again, so a good answer would be missed
 		r.SilentSince, r.SilenceChecked = nil, time.Time{}
 		return
@@ -74,7 +75,7 @@ func (r *Record) noteSilences(o *Observed) {
 		case f.serves, !f.etcdMayRun, f.deletionChangesNothing, f.busyWith != "":
 		case !f.someMemberServes && (f.ready || o.Set.Replicas > 2):
 			// etcdroll itself may be cut off. Only with one or two members does one unready pod explain that none serves.
-		case r.Step.replaces() && !o.OutdatedAt(i): // the step watches the new pods, and has its own deadlines
+		case r.Step.Replaces() && !o.OutdatedAt(i): // the step watches the new pods, and has its own deadlines
 		default:
 			r.SilentSince = copied(r.SilentSince)
 			r.SilentSince[pod.UID] = cmp.Or(o.silentSince(pod.UID), o.Now)
@@ -90,7 +91,7 @@ func (r *Record) noteSilences(o *Observed) {
 
 // notePlacements remembers Template.Placement for each revision that is in use. A pod does not show it, because
 // admission adds tolerations, requests and selectors.
-func (r *Record) notePlacements(o *Observed) {
+func notePlacements(r *rollout.Record, o *Observed) {
 	if o.OnlyMetadata || o.Template.Placement == "" || !o.Set.StatusCurrent() {
 		return
 	}
@@ -101,5 +102,5 @@ func (r *Record) notePlacements(o *Observed) {
 }
 
 func (o *Observed) podRevisions() []string {
-	return lookup.Map(o.Pods, func(p guard.Pod) string { return p.Revision })
+	return lookup.Map(o.Pods, func(p snapshot.Pod) string { return p.Revision })
 }

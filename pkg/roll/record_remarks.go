@@ -3,6 +3,8 @@ package roll
 import (
 	"fmt"
 	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // mostWarnings is how many the record has room for.
@@ -10,7 +12,7 @@ const mostWarnings = 6
 
 // noteRemarks keeps the remarks about the template for those who may only read the StatefulSet, and for the time after
 // the last old pod, when there is nothing left to compare.
-func (r *Record) noteRemarks(o Observed) {
+func noteRemarks(r *rollout.Record, o Observed) {
 	remarks, isKnown := o.Remarks()
 	if !isKnown || !o.Set.StatusCurrent() {
 		return

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func warned(warnings ...string) func(*Observed) {
-	return func(o *Observed) { o.Successors = slices.Repeat([]guard.Successor{{Warnings: warnings}}, len(o.Pods)) }
+	return func(o *Observed) {
+		o.Successors = slices.Repeat([]snapshot.Successor{{Warnings: warnings}}, len(o.Pods))
+	}
 }
 
 func TestAWaitingRolloutRecordsANewWarningButNoNewMeasurement(t *testing.T) {

@@ -2,22 +2,15 @@ package roll
 
 import (
 	"slices"
-	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
-
-// ReplacedMember says that a person has given the pod at Index a new, empty member. No decision depends on it.
-type ReplacedMember struct {
-	Index  int       `json:"index"`
-	At     time.Time `json:"at"`
-	Member guard.ID  `json:"member,omitempty"`
-}
 
 // WithReplacedMember returns the record with which the gate MembershipMatches expects the new member, and with which the
 // history shows it. Between two rollouts, it is added to the summary of the last one. A second call changes nothing.
-func (r Record) WithReplacedMember(replaced ReplacedMember) Record {
-	r = r.clone()
+func WithReplacedMember(r rollout.Record, replaced rollout.ReplacedMember) rollout.Record {
+	r = r.Clone()
 	if _, isRecorded := r.Members[replaced.Index]; isRecorded {
 		r.Members[replaced.Index] = replaced.Member
 	}
@@ -26,8 +19,8 @@ func (r Record) WithReplacedMember(replaced ReplacedMember) Record {
 		r.History = slices.Clone(r.History)
 		list = &r.Last().Replaced
 	}
-	if !slices.ContainsFunc(*list, func(m ReplacedMember) bool { return m.Member == replaced.Member }) {
-		*list = latest(guard.MaxReplicas, append(slices.Clone(*list), replaced))
+	if !slices.ContainsFunc(*list, func(m rollout.ReplacedMember) bool { return m.Member == replaced.Member }) {
+		*list = latest(snapshot.MaxReplicas, append(slices.Clone(*list), replaced))
 	}
 	return r
 }

@@ -6,25 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
-// UnguardedRestart is a pod that was replaced without the gates, because another tool had dropped the lock.
-type UnguardedRestart struct {
-	Index int       `json:"index"`
-	At    time.Time `json:"at"` // when etcdroll noticed it
-}
-
 // maxUnguarded limits the size of the record.
-const maxUnguarded = 2 * guard.MaxReplicas
-
-// UnguardedSince lists the unguarded restarts that the earlier record does not have.
-func (r Record) UnguardedSince(earlier Record) []UnguardedRestart {
-	return slices.DeleteFunc(slices.Clone(r.Unguarded), func(u UnguardedRestart) bool { return slices.Contains(earlier.Unguarded, u) })
-}
+const maxUnguarded = 2 * snapshot.MaxReplicas
 
 // lastRevisions says which revision each pod ran. A finished rollout needs no list for that.
-func (r Record) lastRevisions() map[int]string {
+func lastRevisions(r rollout.Record) map[int]string {
 	if !r.Done {
 		return r.Revisions
 	}
@@ -36,8 +26,8 @@ func (r Record) lastRevisions() map[int]string {
 }
 
 // noteUnguardedRestarts finds outdated pods that Kubernetes has replaced, or is replacing, without a step of etcdroll.
-func (r *Record) noteUnguardedRestarts(o Observed) {
-	if o.Set.Unlocked() && !r.Step.loweredPartition() { // also after the end: the status may not show the new template yet
+func noteUnguardedRestarts(r *rollout.Record, o Observed) {
+	if o.Set.Unlocked() && !r.Step.LoweredPartition() { // also after the end: the status may not show the new template yet
 		r.FoundUnlockedAt = o.Now
 	}
 	if r.Done || o.Set.UID == "" || !o.Set.Managed || o.Set.Deleting || len(o.Pods) < o.Set.PodCount() {
@@ -52,18 +42,18 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		pod, before := o.Pod(i), revisions[i]
 		// The controller may still delete a pod after the lock, because of what it has read before.
 		exposed := o.Set.Unlocked() && i >= o.Set.Partition || !o.Set.Unlocked() && o.Now.Sub(r.FoundUnlockedAt) < o.Limits.ReplaceWindow
-		isReported := slices.ContainsFunc(r.Unguarded, func(u UnguardedRestart) bool { return u.Index == i && !u.At.Before(r.FoundUnlockedAt) })
+		isReported := slices.ContainsFunc(r.Unguarded, func(u rollout.UnguardedRestart) bool { return u.Index == i && !u.At.Before(r.FoundUnlockedAt) })
 		cameBack := !o.Set.Unlocked() && !pod.Created.Before(r.FoundUnlockedAt) && !isReported // on its old revision, after the lock
-		replaced := (pod.Missing() || cameBack) && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == guard.RollingUpdate
-		namedToAPerson := (o.Record.Command != "" || o.Status.Phase == PhaseHalted) && slices.Contains(o.Record.About, i)
+		replaced := (pod.Missing() || cameBack) && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == snapshot.RollingUpdate
+		namedToAPerson := (o.Record.Command != "" || o.Status.Phase == rollout.PhaseHalted) && slices.Contains(o.Record.About, i)
 		switch {
 		case r.Target == "": // the StatefulSet is new, and has no status yet
 			revisions[i] = cmp.Or(before, pod.Revision)
 			continue
-		case r.replacing(i) || namedToAPerson && !exposed:
+		case isReplacing(*r, i) || namedToAPerson && !exposed:
 			revisions[i] = ""
 		case before != "" && before != r.Target && replaced:
-			r.Unguarded, revisions[i] = latest(maxUnguarded, append(slices.Clone(r.Unguarded), UnguardedRestart{Index: i, At: o.Now})), ""
+			r.Unguarded, revisions[i] = latest(maxUnguarded, append(slices.Clone(r.Unguarded), rollout.UnguardedRestart{Index: i, At: o.Now})), ""
 		}
 		if !pod.Missing() {
 			revisions[i] = pod.Revision
@@ -75,15 +65,15 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 	r.Revisions = revisions
 }
 
-// replacing says that etcdroll has taken the pod down or allowed its eviction, and that its successor is not Ready yet.
-func (r Record) replacing(i int) bool {
+// isReplacing says that etcdroll has taken the pod down or allowed its eviction, and that its successor is not Ready yet.
+func isReplacing(r rollout.Record, i int) bool {
 	times, begun := r.Pods[i]
 	isEvicted := r.Eviction != nil && r.Eviction.Index == i
-	return r.awaitsPod(i) || isEvicted || begun && times.Ready.IsZero()
+	return awaitsPod(r, i) || isEvicted || begun && times.Ready.IsZero()
 }
 
 // awaitsPod says that a step watches this pod, and has a deadline for it. After a halt and its resume, none does.
-func (r Record) awaitsPod(i int) bool { return r.Step.replaces() && r.Step.Index == i }
+func awaitsPod(r rollout.Record, i int) bool { return r.Step.Replaces() && r.Step.Index == i }
 
 // revisionsBeforeTheRecordWasLost is for a StatefulSet that a tool has replaced or created again, which drops the lock
 // and the record together. Its young and its missing pods ran what the outdated ones still run.

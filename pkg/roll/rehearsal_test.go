@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Case SS-42 in test/cases.
@@ -23,14 +25,14 @@ func TestTheNextMemberIsRehearsedDuringTheCooldown(t *testing.T) {
 		"a hook comes first":   with(cooling, hookAfterEach),
 		"a long cool-down":     with(cooling, func(o *Observed) { o.Limits.Cooldown = 10 * time.Minute }),
 	} {
-		if d := admitted(o); d.Reason != ReasonCoolingDown || d.Effect.Kind != NoEffect {
+		if d := admitted(o); d.Reason != rollout.ReasonCoolingDown || d.Effect.Kind != NoEffect {
 			t.Errorf("%s: %s", name, d)
 		}
 	}
-	if d := admitted(with(passed, later(time.Minute))); d.Step != StepReplace {
+	if d := admitted(with(passed, later(time.Minute))); d.Step != rollout.StepReplace {
 		t.Errorf("after a pass and the cool-down: %s", d)
 	}
-	if d := admitted(with(failed, later(time.Minute))); d.Reason != ReasonRehearsalFailed {
+	if d := admitted(with(failed, later(time.Minute))); d.Reason != rollout.ReasonRehearsalFailed {
 		t.Errorf("after a failure and the cool-down: %s", d)
 	}
 }
@@ -45,7 +47,7 @@ func TestAJobWithoutAVerdictIsFollowedByAnotherButNotForEver(t *testing.T) {
 			o = jobEnded(o, JobUndecided)
 			o.ResumeToken = ""
 		}
-		if d := admitted(o); jobs != 7 || d.Reason != ReasonRehearsalFailed {
+		if d := admitted(o); jobs != 7 || d.Reason != rollout.ReasonRehearsalFailed {
 			t.Errorf("%s: %d Jobs, then %s", name, jobs, d)
 		}
 	}
@@ -58,18 +60,18 @@ func TestASkippedRehearsalIsNoPass(t *testing.T) {
 	if jobs := d.Write.Record.Jobs; jobs.Rehearsals != 0 || jobs.Skipped != "no room" || strings.Contains(d.Message, "pass") {
 		t.Errorf("%s: %+v", d, jobs)
 	}
-	if d := admitted(jobEnded(start, JobSkipped)); d.Step != StepReplace {
+	if d := admitted(jobEnded(start, JobSkipped)); d.Step != rollout.StepReplace {
 		t.Errorf("nothing speaks against the template: %s", d)
 	}
 	failedBefore := with(jobEnded(start, JobFailed), later(time.Hour))
-	if d := admitted(jobEnded(failedBefore, JobSkipped)); d.Reason != ReasonRehearsalFailed {
+	if d := admitted(jobEnded(failedBefore, JobSkipped)); d.Reason != rollout.ReasonRehearsalFailed {
 		t.Errorf("the template has failed before: %s", d)
 	}
 }
 
 func TestARehearsalIsRepeatedAfterAHookThatOutlastsKarpentersEmptyNode(t *testing.T) {
 	rehearsed := jobEnded(with(outdated(3), rehearse, hookBefore), JobPassed)
-	for took, want := range map[time.Duration]Reason{10 * time.Second: ReasonReplacing, 20 * time.Second: ReasonRehearsing} {
+	for took, want := range map[time.Duration]rollout.Reason{10 * time.Second: rollout.ReasonReplacing, 20 * time.Second: rollout.ReasonRehearsing} {
 		if d := admitted(jobEnded(with(rehearsed, later(took)), JobPassed)); d.Reason != want {
 			t.Errorf("after %s: %s", took, d)
 		}

@@ -1,23 +1,22 @@
 package roll
 
-// These tests are about what a repair is, and what it may skip. A failure that says "control" is one of the set-up.
-
 import (
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // heldOn36 is a minor upgrade whose last member, etcd-0, waits for approval. The window is closed too.
 func heldOn36(t *testing.T, changes ...func(*Observed)) Observed {
 	t.Helper()
-	o := with(holdingLast(LastMemberHold{Approval: true}), maySetRevision, minorUpgrade, windowClosed, func(o *Observed) {
+	o := with(holdingLast(rollout.LastMemberHold{Approval: true}), maySetRevision, minorUpgrade, windowClosed, func(o *Observed) {
 		o.Members[1].Version, o.Members[2].Version = "3.7.3", "3.7.3"
 	})
 	o = afterStep(with(o, changes...), later(time.Hour))
-	if o.Status.Reason != ReasonLastMemberHeld {
+	if o.Status.Reason != rollout.ReasonLastMemberHeld {
 		t.Fatalf("control: %+v", o.Status)
 	}
 	return o
@@ -52,14 +51,14 @@ func TestAPodThatFinallyGetsItsNodeIsNotUpgraded(t *testing.T) {
 		t.Fatal("control")
 	}
 	for name, unready := range map[string]time.Duration{"just bound": 6 * time.Minute, "volume attaches for 61 s": 61 * time.Second} {
-		if upgrades(t, name, with(pending, func(o *Observed) { o.Pods[0].Trouble, o.Pods[0].ReadyChanged = guard.NoTrouble, o.Now.Add(-unready) })) {
+		if upgrades(t, name, with(pending, func(o *Observed) { o.Pods[0].Trouble, o.Pods[0].ReadyChanged = snapshot.NoTrouble, o.Now.Add(-unready) })) {
 			t.Errorf("%s: etcd-0 gets 3.7 without approval or window", name)
 		}
 	}
 }
 
 func TestAnImageByDigestIsAMinorUpgradeToo(t *testing.T) {
-	o := heldOn36(t, func(o *Observed) { o.Template.Version, o.Template.Rehearsed = "", guard.ParseVersion("3.7.0") })
+	o := heldOn36(t, func(o *Observed) { o.Template.Version, o.Template.Rehearsed = "", snapshot.ParseVersion("3.7.0") })
 	if upgrades(t, "no node", with(o, comesBack(0), noNodeYet(0), later(6*time.Minute))) {
 		t.Error("two members and the rehearsal say 3.7; etcd-0 gets it without approval only because the tag is missing")
 	}
@@ -73,18 +72,18 @@ func TestThePrintedCommandKeepsTheQuorum(t *testing.T) {
 		t.Fatalf("control: %s", o.Record.Command)
 	}
 	// etcd-0 still serves and names etcd-1 as its leader, which proves that etcd-1 votes.
-	d := Next(with(o, func(o *Observed) { o.Members[1], o.Commit = guard.Member{Problem: guard.TimedOut}, 0 }))
+	d := Next(with(o, func(o *Observed) { o.Members[1], o.Commit = snapshot.Member{Problem: snapshot.TimedOut}, 0 }))
 	if strings.Contains(d.Message, "delete pod etcd-1") {
 		t.Errorf("one lost answer, and the status offers to delete the leader, one of two voters left: %s", d.Message)
 	}
 }
 
 func TestALostAnswerAllowsNoEviction(t *testing.T) {
-	o := with(heldOn36(t, func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }), evict(0))
-	if d := Next(o); d.Reason != ReasonLastMemberHeld {
+	o := with(heldOn36(t, func(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 }), evict(0))
+	if d := Next(o); d.Reason != rollout.ReasonLastMemberHeld {
 		t.Fatalf("control: %s", d)
 	}
-	if d := Next(with(o, func(o *Observed) { o.Members[0].Read = guard.No })); d.Step == StepEvict {
+	if d := Next(with(o, func(o *Observed) { o.Members[0].Read = snapshot.No })); d.Step == rollout.StepEvict {
 		t.Errorf("I6: the Ready, held member leaves for 3.7 after one lost read: %s", d)
 	}
 }
@@ -94,7 +93,7 @@ func TestALostAnswerMakesNoRepair(t *testing.T) {
 	if upgrades(t, "unready, and serves", o) {
 		t.Fatal("control")
 	}
-	if upgrades(t, "its read times out", with(o, func(o *Observed) { o.Members[0].Read = guard.No })) {
+	if upgrades(t, "its read times out", with(o, func(o *Observed) { o.Members[0].Read = snapshot.No })) {
 		t.Error("I6: a member that answers Status and has caught up gets 3.7 after three lost reads")
 	}
 }
@@ -118,7 +117,7 @@ func TestATemplateThatCrashesLaterIsTakenBack(t *testing.T) {
 
 func TestARepairDoesNotUseATemplateWhoseRehearsalHasFailed(t *testing.T) {
 	o := afterStep(jobEnded(with(outdated(3), rehearse, maySetRevision), JobFailed))
-	if o.Status.Reason != ReasonRehearsalFailed {
+	if o.Status.Reason != rollout.ReasonRehearsalFailed {
 		t.Fatalf("control: %+v", o.Status)
 	}
 	o.Record.Jobs.Rehearsal.Final = true // such as a flag that etcd rejects
@@ -149,7 +148,7 @@ func silentFor(i int, d time.Duration) func(*Observed) {
 }
 
 func timesOut(i int) func(*Observed) {
-	return func(o *Observed) { o.Members[i] = guard.Member{Problem: guard.TimedOut} }
+	return func(o *Observed) { o.Members[i] = snapshot.Member{Problem: snapshot.TimedOut} }
 }
 
 func outsideTheWindow(changes ...func(*Observed)) Observed {
@@ -159,7 +158,7 @@ func outsideTheWindow(changes ...func(*Observed)) Observed {
 // Case SS-47 in test/cases.
 func TestTimeCountsFromThePodsChanceToStart(t *testing.T) {
 	o, early := watched(with(outsideTheWindow(), comesBack(1), noNodeYet(1)), time.Hour)
-	o = with(o, func(o *Observed) { o.Pods[1].Trouble, o.Pods[1].CouldStart = guard.NoTrouble, o.Now })
+	o = with(o, func(o *Observed) { o.Pods[1].Trouble, o.Pods[1].CouldStart = snapshot.NoTrouble, o.Now })
 	o, starting := watched(o, 290*time.Second)
 	if _, hanging := watched(o, 30*time.Second); early || starting || !hanging {
 		t.Errorf("replaced without a node: %t, while it starts: %t, after five minutes on its node: %t", early, starting, hanging)
@@ -225,19 +224,19 @@ func TestARehearsalThatPassesEndsTheFlaw(t *testing.T) {
 func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 	for name, c := range map[string]struct {
 		tag, others, cluster string
-		higherImage          guard.Answer
+		higherImage          snapshot.Answer
 		repaired             bool
 	}{
-		"a patch version":                     {"3.6.17", "3.6.16", "3.6", guard.No, true},
-		"a minor version":                     {"3.7.3", "3.6.16", "3.6", guard.Yes, false},
-		"the last old member":                 {"3.7.3", "3.7.3", "3.6", guard.Yes, false},
-		"the cluster version is not reported": {"3.7.3", "3.7.3", "", guard.Yes, false},
-		"the cluster version has risen":       {"3.7.3", "3.7.3", "3.7", guard.Yes, true},
-		"a new image of unknown version":      {"", "3.6.16", "3.6", guard.Unknown, false},
-		"the same image of unknown version":   {"", "3.6.16", "3.6", guard.No, true},
+		"a patch version":                     {"3.6.17", "3.6.16", "3.6", snapshot.No, true},
+		"a minor version":                     {"3.7.3", "3.6.16", "3.6", snapshot.Yes, false},
+		"the last old member":                 {"3.7.3", "3.7.3", "3.6", snapshot.Yes, false},
+		"the cluster version is not reported": {"3.7.3", "3.7.3", "", snapshot.Yes, false},
+		"the cluster version has risen":       {"3.7.3", "3.7.3", "3.7", snapshot.Yes, true},
+		"a new image of unknown version":      {"", "3.6.16", "3.6", snapshot.Unknown, false},
+		"the same image of unknown version":   {"", "3.6.16", "3.6", snapshot.No, true},
 	} {
 		o := with(outsideTheWindow(), crashing(1))
-		o.Template.Version, o.Successors = c.tag, []guard.Successor{{}, {HigherMinor: c.higherImage}, {}}
+		o.Template.Version, o.Successors = c.tag, []snapshot.Successor{{}, {HigherMinor: c.higherImage}, {}}
 		for _, i := range []int{0, 2} {
 			o.Members[i].Version, o.Members[i].StorageFormat = c.others, c.cluster
 		}
@@ -255,11 +254,11 @@ func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 func TestARevertReplacesAReadyPodThatServesNobody(t *testing.T) {
 	for name, fault := range map[string]func(*Observed){
 		"no answer": timesOut(2),
-		"no peers":  func(o *Observed) { o.Members[2].Leader, o.Members[2].Read = 0, guard.No },
-		"no read":   func(o *Observed) { o.Members[2].Read = guard.No },
+		"no peers":  func(o *Observed) { o.Members[2].Leader, o.Members[2].Read = 0, snapshot.No },
+		"no read":   func(o *Observed) { o.Members[2].Read = snapshot.No },
 	} {
 		halted, _ := watched(with(onePodReplaced(), fault), 5*time.Minute)
-		reverted := with(halted, newTemplate(oldRev), windowClosed, func(o *Observed) { o.MayDelete = guard.No })
+		reverted := with(halted, newTemplate(oldRev), windowClosed, func(o *Observed) { o.MayDelete = snapshot.No })
 		if _, atOnce := watched(reverted, 0); atOnce || !halted.Halted() {
 			t.Errorf("%s: replaced after one check: %t; before: %s", name, atOnce, halted.Status.Phase)
 		}
@@ -299,7 +298,7 @@ func TestAStepLocksSoonIfItsPodIsNotCreated(t *testing.T) {
 	if locked.Set.Partition != 3 || locked.Halted() {
 		t.Fatalf("partition %d, status %+v", locked.Set.Partition, locked.Status)
 	}
-	if d := Next(with(locked, comesBack(2))); d.Reason != ReasonPodNotRecreated || d.Outcome != Halted {
+	if d := Next(with(locked, comesBack(2))); d.Reason != rollout.ReasonPodNotRecreated || d.Outcome != Halted {
 		t.Errorf("if only the old template is admitted: %s", d)
 	}
 	if o, again := watched(with(locked, later(time.Minute), comesBack(2), recovered(2)), 2*time.Minute); !again {
@@ -348,15 +347,15 @@ func TestInsistingOnAnUpgradeCountsOnlyForOnePod(t *testing.T) {
 
 func TestAFailedRehearsalOfAnEarlierVersionCountsAsAFlaw(t *testing.T) {
 	o := with(outsideTheWindow(), rehearse, crashing(1))
-	o.Record.Jobs.Rehearsal = &Rehearsal{PodUID: "pod-2", At: o.Now, Failure: "etcd does not start"}
+	o.Record.Jobs.Rehearsal = &rollout.Rehearsal{PodUID: "pod-2", At: o.Now, Failure: "etcd does not start"}
 	if o, replaced := watched(o, time.Minute); replaced {
 		t.Error(o.Status.Message)
 	}
 }
 
 func TestTheEvictionOfAHeldMemberThatIsStartingUpgradesNothing(t *testing.T) {
-	o := heldOn36(t, func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 })
-	if d := Next(with(o, comesBack(0), evict(0))); d.Reason != ReasonLastMemberHeld {
+	o := heldOn36(t, func(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 })
+	if d := Next(with(o, comesBack(0), evict(0))); d.Reason != rollout.ReasonLastMemberHeld {
 		t.Errorf("got %s", d)
 	}
 }

@@ -6,25 +6,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func crashing(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
 		for _, i := range indexes {
 			down(i)(o)
-			o.Pods[i].Trouble = guard.CrashLoop
+			o.Pods[i].Trouble = snapshot.CrashLoop
 		}
 	}
 }
 
-func maySetRevision(o *Observed) { o.MaySetRevision = guard.Yes }
+func maySetRevision(o *Observed) { o.MaySetRevision = snapshot.Yes }
 
 // recovered makes the pod Ready, and lets its member answer like the leader.
 func recovered(i int) func(*Observed) {
 	return func(o *Observed) {
 		leader := o.Member(o.LeaderIndex())
-		o.Pods[i].Ready, o.Pods[i].Trouble, o.Pods[i].ReadyChanged = true, guard.NoTrouble, o.Now
+		o.Pods[i].Ready, o.Pods[i].Trouble, o.Pods[i].ReadyChanged = true, snapshot.NoTrouble, o.Now
 		o.Members[i] = member(i, len(o.Pods))
 		o.Members[i].Leader, o.Members[i].Term = leader.ID, leader.Term
 	}
@@ -33,12 +34,12 @@ func recovered(i int) func(*Observed) {
 // beingRepaired has a new pod 0 that is still starting. Member 2 leads.
 func beingRepaired() Observed {
 	promoted := afterStep(with(outdated(3), ledBy(2), crashing(0), maySetRevision))
-	return afterStep(promoted, updated(0), func(o *Observed) { o.Pods[0].Trouble = guard.NoTrouble })
+	return afterStep(promoted, updated(0), func(o *Observed) { o.Pods[0].Trouble = snapshot.NoTrouble })
 }
 
 // Case SS-32 in test/cases.
 func TestABrokenMemberGetsTheNewTemplateFirstWithoutAnUnlock(t *testing.T) {
-	for _, policy := range []guard.Management{guard.OrderedReady, guard.Parallel} {
+	for _, policy := range []snapshot.Management{snapshot.OrderedReady, snapshot.Parallel} {
 		for broken := range 3 {
 			o := with(outdated(3), ledBy((broken+1)%3), crashing(broken), maySetRevision)
 			o.Set.Management = policy
@@ -62,11 +63,11 @@ func TestNoRepairBeginsUnlessItIsSafe(t *testing.T) {
 		"paused":                   func(o *Observed) { o.Paused = true },
 		"the node is silent":       func(o *Observed) { o.Pods[0].NodeSilent = true },
 		"the template moves the data": func(o *Observed) {
-			o.Successors = []guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
+			o.Successors = []snapshot.Successor{{Conflicts: []snapshot.Conflict{{Code: snapshot.CodeDataMoves}}}}
 		},
 		"the pod is missing, and the template would move the data of the others": func(o *Observed) {
 			missing(0)(o)
-			o.Successors = []guard.Successor{{}, {Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
+			o.Successors = []snapshot.Successor{{}, {Conflicts: []snapshot.Conflict{{Code: snapshot.CodeDataMoves}}}}
 		},
 	} {
 		d := Next(with(outdated(3), ledBy(2), crashing(0), maySetRevision, change))
@@ -78,13 +79,13 @@ func TestNoRepairBeginsUnlessItIsSafe(t *testing.T) {
 
 func TestWithoutTheRightARepairIsAPrintedCommand(t *testing.T) {
 	o := with(outdated(3), ledBy(2), crashing(0))
-	if d := Next(o); d.Reason != ReasonOtherPodBroken || !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
+	if d := Next(o); d.Reason != rollout.ReasonOtherPodBroken || !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
 		t.Errorf("got %s", d)
 	}
-	if d := Next(with(o, newRevisionIsCurrent, func(o *Observed) { o.MayDelete = guard.No })); d.Outcome != Blocked {
+	if d := Next(with(o, newRevisionIsCurrent, func(o *Observed) { o.MayDelete = snapshot.No })); d.Outcome != Blocked {
 		t.Errorf("between the two halves of the command: %s", d)
 	}
-	if d := Next(afterStep(o, func(o *Observed) { o.Set.Strategy, o.MayDelete = guard.OnDelete, guard.No })); d.Outcome != Blocked {
+	if d := Next(afterStep(o, func(o *Observed) { o.Set.Strategy, o.MayDelete = snapshot.OnDelete, snapshot.No })); d.Outcome != Blocked {
 		t.Errorf("while a person uses OnDelete instead: %s", d)
 	}
 	if d := Next(with(o, newTemplate(`x"}}'; rm -rf / #`))); d.Outcome != Blocked || strings.Contains(d.Message, "rm -rf") {
@@ -116,9 +117,9 @@ func TestANewOrdinalThatCannotStartOnTheOldTemplateIsRepaired(t *testing.T) {
 
 func TestWithoutAQuorumAPersonDeletesThePod(t *testing.T) {
 	o := with(outdated(3), crashing(0, 1), maySetRevision)
-	o.Members[2].Leader, o.Members[2].Read, o.Commit = 0, guard.No, 0
+	o.Members[2].Leader, o.Members[2].Read, o.Commit = 0, snapshot.No, 0
 	o = afterStep(o)
-	if d := Next(o); o.Set.CurrentRevision != newRev || d.Reason != ReasonNoQuorum || !strings.HasSuffix(d.Message, "run: kubectl -n db delete pod etcd-0") {
+	if d := Next(o); o.Set.CurrentRevision != newRev || d.Reason != rollout.ReasonNoQuorum || !strings.HasSuffix(d.Message, "run: kubectl -n db delete pod etcd-0") {
 		t.Errorf("current revision %s: %s", o.Set.CurrentRevision, d)
 	}
 }
@@ -156,7 +157,7 @@ func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
 	for range 5 {
 		o = afterStep(o, later(pastMoveCooldown), func(o *Observed) { o.Set.CurrentRevision = oldRev })
 	}
-	if d := Next(o); d.Reason != ReasonOtherPodBroken || !strings.Contains(d.Message, "has not lasted") {
+	if d := Next(o); d.Reason != rollout.ReasonOtherPodBroken || !strings.Contains(d.Message, "has not lasted") {
 		t.Errorf("got %s", d)
 	}
 }
@@ -164,7 +165,7 @@ func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
 // Nothing could take the template back, because that needs a member that is seen to work.
 func TestABlindFunctionMakesNoUntriedTemplateCurrent(t *testing.T) {
 	o, _ := watched(with(outdated(3), maySetRevision, rehearse, crashing(1), blind), 2*time.Minute)
-	if _, d, waited := drained(o, 1, time.Minute); d.Step != StepEvict {
+	if _, d, waited := drained(o, 1, time.Minute); d.Step != rollout.StepEvict {
 		t.Errorf("the pod that crashes stays on its node; after %s: %s", waited, d.Message)
 	}
 	recovers := func(o *Observed) { o.Pods[1] = pod(1, oldRev) }
@@ -174,7 +175,7 @@ func TestABlindFunctionMakesNoUntriedTemplateCurrent(t *testing.T) {
 }
 
 func TestMembersThatRefuseTheCredentialsHaveNotLostTheirQuorum(t *testing.T) {
-	o, _ := watched(with(outdated(3), maySetRevision, rehearse, crashing(1), cutOffFromAll(guard.Unauthenticated)), 2*time.Minute)
+	o, _ := watched(with(outdated(3), maySetRevision, rehearse, crashing(1), cutOffFromAll(snapshot.Unauthenticated)), 2*time.Minute)
 	if o.RecreatesWithNewTemplate() {
 		t.Error(o.Status.Message)
 	}
@@ -185,7 +186,7 @@ func TestTheFactsSayWhetherAFailedPodWasDownOnTheOldTemplateToo(t *testing.T) {
 		return afterStep(afterStep(with(afterStep(o), crashing(0), later(pastReadyTimeout))))
 	}
 	afterABadTemplate := func(o *Observed) {
-		o.Record.History = []Summary{{Superseded: true, Pods: map[int]PodRecord{0: {}}}, {Superseded: true}}
+		o.Record.History = []rollout.Summary{{Superseded: true, Pods: map[int]rollout.PodRecord{0: {}}}, {Superseded: true}}
 	}
 	for name, c := range map[string]struct {
 		o    Observed

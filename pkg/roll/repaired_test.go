@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -33,7 +35,7 @@ func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 	repaired.Record, repaired.Status = halt.Write.Record, halt.Write.Status
 	repaired.ResumeToken = halt.Write.Status.HaltID
 	resume := Next(repaired)
-	if resume.Reason != ReasonResumed {
+	if resume.Reason != rollout.ReasonResumed {
 		t.Fatalf("setup: %s", resume)
 	}
 	after := with(repaired, written(resume), later(24*time.Hour))
@@ -52,15 +54,17 @@ func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 // member. Only without its record does the rollout accept the new member. docs/runbooks.md has the
 // command that removes the record.
 func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
-	strictBudget := func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes, Found: true, Forbids: "maxUnavailable: 0"} }
-	noBudget := func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes} }
+	strictBudget := func(o *Observed) {
+		o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Forbids: "maxUnavailable: 0"}
+	}
+	noBudget := func(o *Observed) { o.Budget = snapshot.Budget{Read: snapshot.Yes} }
 	blocked := afterStep(onePodReplaced(), later(time.Hour), strictBudget)
 	o := afterStep(blocked, memberReplaced, noBudget)
 	if d := Next(o); d.Outcome != Blocked || !golden.Matches(t, "", d.Message) {
 		t.Fatalf("setup: %s", d)
 	}
-	o.Record = Record{}
-	if d := Next(o); d.Step != StepReplace || d.Pod != 1 {
+	o.Record = rollout.Record{}
+	if d := Next(o); d.Step != rollout.StepReplace || d.Pod != 1 {
 		t.Errorf("without the record: %s", d)
 	}
 }
@@ -69,7 +73,7 @@ func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
 // first step, by a dangerous preStop hook, and a person replaces a member meanwhile.
 func TestMembersMayBeReplacedBeforeTheFirstStep(t *testing.T) {
 	o := outdated(3)
-	o.Template.Risks = []guard.Risk{{What: "preStop removes the member"}}
+	o.Template.Risks = []snapshot.Risk{{What: "preStop removes the member"}}
 	blocked := Next(o)
 	if blocked.Outcome != Blocked {
 		t.Fatalf("setup: %s", blocked)
@@ -117,7 +121,7 @@ func TestNoAdviceToDeleteAPodThatMayBeAlive(t *testing.T) {
 // quorum.
 func TestNoAnswerFromReadyPodsIsNotReportedAsNoQuorum(t *testing.T) {
 	o := with(outdated(3), silent(0), silent(1), silent(2))
-	if d := Next(o); d.Reason == ReasonNoQuorum {
+	if d := Next(o); d.Reason == rollout.ReasonNoQuorum {
 		t.Errorf("every pod is Ready: %s; remedy: %s", d, Explain(d.Reason).Remedy)
 	}
 }
@@ -125,11 +129,11 @@ func TestNoAnswerFromReadyPodsIsNotReportedAsNoQuorum(t *testing.T) {
 // A service mesh lets the function reach only one member.
 func TestAMemberThatServesShowsThatTheQuorumIsNotLost(t *testing.T) {
 	o := with(outdated(3), silent(1), silent(2))
-	if d := Next(o); d.Reason != ReasonMemberUnreachable || d.Outcome != Blocked {
+	if d := Next(o); d.Reason != rollout.ReasonMemberUnreachable || d.Outcome != Blocked {
 		t.Errorf("etcd-0 has given a linearizable read: %s", d)
 	}
-	o.Members[0].Read = guard.No
-	if d := Next(o); d.Reason != ReasonNoQuorum {
+	o.Members[0].Read = snapshot.No
+	if d := Next(o); d.Reason != rollout.ReasonNoQuorum {
 		t.Errorf("no member has: %s", d)
 	}
 }
@@ -141,7 +145,7 @@ func TestASlowClockDoesNotShortenTheCooldown(t *testing.T) {
 	o := with(outdated(3), updated(2))
 	o.Pods[2].Created = noon.Add(-5 * time.Second) // by the clock of the API server
 	o.Pods[2].Started, o.Pods[2].ReadyChanged = noon.Add(-122*time.Second), noon.Add(-121*time.Second)
-	if f := guard.JudgeGate(guard.ReadyLongEnough, o.Snapshot, guard.HealthOnly); f.Passed {
+	if f := guard.JudgeGate(guard.ReadyLongEnough, o.Snapshot, snapshot.HealthOnly); f.Passed {
 		t.Errorf("created 5 s ago: %s", f.Measured)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // pausedWithNewSelector has adopted its pods, but not their revision, so Kubernetes has undone each write of that.
@@ -18,7 +20,7 @@ func pausedWithNewSelector() Observed {
 func TestARevisionThatKubernetesResetsHoldsNoDrain(t *testing.T) {
 	o := with(pausedWithNewSelector(), later(time.Minute))
 	o.Intent = Intent{Kind: Evict, PodUID: "pod-1", Request: "r"}
-	if d := Next(o); d.Step != StepEvict {
+	if d := Next(o); d.Step != rollout.StepEvict {
 		t.Errorf("got %s", d)
 	}
 }
@@ -30,7 +32,7 @@ func TestALoopIsShownAndKeepsTheTriggerAwakeUntilItsWriteLasts(t *testing.T) {
 		return Next(o).NothingToDo()
 	}
 	o := with(pausedWithNewSelector(), later(time.Minute))
-	if len(o.Loops()) != 1 || o.Status.Phase != PhasePaused || triggerRests(o) {
+	if len(o.Loops()) != 1 || o.Status.Phase != rollout.PhasePaused || triggerRests(o) {
 		t.Errorf("loops %v, status %+v, the trigger rests: %t", o.Loops(), o.Status, triggerRests(o))
 	}
 	if o = afterStep(o); o.Set.CurrentRevision != oldRev || len(o.Loops()) > 0 || !triggerRests(o) {

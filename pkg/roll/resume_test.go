@@ -6,11 +6,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func haltedWithID(o *Observed) {
-	o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotReady, HaltedRevision: o.Set.UpdateRevision, HaltID: "h"}
+	o.Status = rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotReady, HaltedRevision: o.Set.UpdateRevision, HaltID: "h"}
 }
 
 func postedResume(o *Observed) { o.Intent = Intent{Kind: Resume, HaltID: "h"} }
@@ -30,7 +31,7 @@ func TestAPostedResumeEndsTheHaltInOneWriteWhateverElseIsDue(t *testing.T) {
 		if d.Disruption() == InterruptsMember {
 			t.Fatalf("a member is taken down: %s", d)
 		}
-		if without.Step == StepLock && (!d.Write.SetPartition || d.Write.Partition != without.Write.Partition) {
+		if without.Step == rollout.StepLock && (!d.Write.SetPartition || d.Write.Partition != without.Write.Partition) {
 			t.Fatalf("the lock is lost: %s", d)
 		}
 	})
@@ -39,11 +40,11 @@ func TestAPostedResumeEndsTheHaltInOneWriteWhateverElseIsDue(t *testing.T) {
 func TestAResumeAfterTheLastMemberDoesNotShortenItsCoolDown(t *testing.T) {
 	o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent, haltedWithID)
 	o.Pods[0].ReadyChanged = o.Now.Add(-2 * time.Second)
-	if o = afterStep(with(o, postedResume)); o.Halted() || o.Status.Phase != PhaseRolling {
+	if o = afterStep(with(o, postedResume)); o.Halted() || o.Status.Phase != rollout.PhaseRolling {
 		t.Fatalf("status %+v", o.Status)
 	}
 	o = with(o, ordinaryEvent)
-	if d := Next(o); d.Reason != ReasonCoolingDown {
+	if d := Next(o); d.Reason != rollout.ReasonCoolingDown {
 		t.Errorf("during the cool-down: %s", d)
 	}
 	if d := Next(with(o, later(time.Hour))); d.Outcome != Converged {
@@ -53,9 +54,9 @@ func TestAResumeAfterTheLastMemberDoesNotShortenItsCoolDown(t *testing.T) {
 
 func TestAResumeEndsTheHaltOfAStatefulSetThatIsUnsupportedSince(t *testing.T) {
 	o := with(outdated(3), haltedWithID)
-	o.Set.Strategy = guard.StrategyUnknown
+	o.Set.Strategy = snapshot.StrategyUnknown
 	o = afterStep(with(o, postedResume))
-	if d := Next(with(o, ordinaryEvent)); o.Halted() || d.Outcome != Blocked || d.Reason != ReasonStatefulSetUnsupported {
+	if d := Next(with(o, ordinaryEvent)); o.Halted() || d.Outcome != Blocked || d.Reason != rollout.ReasonStatefulSetUnsupported {
 		t.Errorf("status %+v, then %s", o.Status, d)
 	}
 }
@@ -63,10 +64,10 @@ func TestAResumeEndsTheHaltOfAStatefulSetThatIsUnsupportedSince(t *testing.T) {
 // Without its step, the election would count as unplanned, and a second move could begin meanwhile.
 func TestAResumeKeepsTheLeaderMoveOfAnEviction(t *testing.T) {
 	o := afterStep(with(outdated(3), ledBy(1), haltedWithID, evict(1)))
-	if !o.Record.Step.is(StepMove) {
+	if !o.Record.Step.Is(rollout.StepMove) {
 		t.Fatalf("the eviction moves no leader: %+v", o.Record)
 	}
-	if o = afterStep(with(o, postedResume)); o.Halted() || !o.Record.Step.is(StepMove) {
+	if o = afterStep(with(o, postedResume)); o.Halted() || !o.Record.Step.Is(rollout.StepMove) {
 		t.Errorf("status %+v, step %+v", o.Status, o.Record.Step)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -71,23 +73,23 @@ func (v *view) revisionInDoubt() bool {
 func (v *view) targetIsCurrent() bool { return v.o.Set.CurrentRevision == v.target() }
 
 // promotionOfTarget is the zero value unless etcdroll has changed the current revision during the rollout to this target.
-func (v *view) promotionOfTarget() Promotion {
+func (v *view) promotionOfTarget() rollout.Promotion {
 	if p := v.rec.Promotion; p != nil && p.To == v.target() {
 		return *p
 	}
-	return Promotion{}
+	return rollout.Promotion{}
 }
 
 // stepNeedsTarget also undoes a late write of the StatefulSet controller, which would bring the old pod back.
 func (v *view) stepNeedsTarget() bool {
 	step := v.rec.Step
-	if !step.replaces() {
+	if !step.Replaces() {
 		return false
 	}
 	// A template that has come during the step has passed neither the table nor the gates.
-	wasPromoted := v.promotionOfTarget() != Promotion{} && step.Target == v.target()
+	wasPromoted := v.promotionOfTarget() != rollout.Promotion{} && step.Target == v.target()
 	pod := v.o.Pod(step.Index)
-	awaitsNewPod := pod.Missing() || step.isOldPod(pod)
+	awaitsNewPod := pod.Missing() || step.IsOldPod(pod)
 	return awaitsNewPod && (v.targetIsCurrent() || wasPromoted)
 }
 
@@ -95,13 +97,13 @@ func (v *view) stepNeedsTarget() bool {
 // new pod is Ready, which may never be, so it counts only for as long as a pod may take to stop and start.
 func (v *view) evictionUnderWay() bool {
 	e := v.rec.Eviction
-	isRecent := e != nil && v.o.Now.Before(e.ReadyDeadline(v.o.Snapshot))
+	isRecent := e != nil && v.o.Now.Before(EvictionDeadline(*e, v.o.Snapshot))
 	return isRecent && (v.o.Pod(e.Index).Missing() || v.o.Pod(e.Index).UID == e.PodUID)
 }
 
 // awaitsDeletion bridges the time between a promotion and the new pod, if no step covers it.
 func (v *view) awaitsDeletion() bool {
-	if !v.targetIsCurrent() || v.rec.Step.replaces() {
+	if !v.targetIsCurrent() || v.rec.Step.Replaces() {
 		return false
 	}
 	return v.etcdrollDeletesNext() || v.personMayBeDeleting()
@@ -122,7 +124,7 @@ const insistWithin = time.Minute
 // template in this way, but must end a halt first.
 func (v *view) personMayBeDeleting() bool {
 	commandIsPrinted := v.o.Record.Command != "" && !v.o.hasLasted(v.rec.InsistedAt, insistWithin)
-	missing := slices.IndexFunc(v.o.Pods, guard.Pod.Missing)
+	missing := slices.IndexFunc(v.o.Pods, snapshot.Pod.Missing)
 	justDeleted := missing >= 0 && !v.o.heldBack(missing)
 	return (commandIsPrinted || justDeleted) && !v.templateHalted()
 }
@@ -148,7 +150,7 @@ func (v *view) proven() bool {
 	case v.target() == v.rec.Base:
 		return true // after a revert, the members that have run it all along are the proof
 	}
-	return v.dueAfterEach() == nil && !v.rec.Step.replaces()
+	return v.dueAfterEach() == nil && !v.rec.Step.Replaces()
 }
 
 // withheld says that a pod that others delete must not get the target.
@@ -181,7 +183,7 @@ func (v *view) baseStillUsable() bool {
 	if v.o.Set.CurrentRevision != v.rec.Base || v.targetIsCurrent() {
 		return false
 	}
-	crashesOnIt := func(p guard.Pod) bool { return p.Revision == v.rec.Base && p.Trouble == guard.CrashLoop }
+	crashesOnIt := func(p snapshot.Pod) bool { return p.Revision == v.rec.Base && p.Trouble == snapshot.CrashLoop }
 	return !v.allHaveLeft() && !slices.ContainsFunc(v.o.Pods, crashesOnIt)
 }
 
@@ -197,7 +199,7 @@ func (v *view) workingRevision() string {
 	candidates = append(candidates, v.o.Set.CurrentRevision)
 	candidates = append(candidates, v.o.podRevisions()...)
 	return lookup.First(candidates, func(revision string) bool {
-		isReadyOnIt := func(p guard.Pod) bool { return p.Revision == revision && p.Usable() }
+		isReadyOnIt := func(p snapshot.Pod) bool { return p.Revision == revision && p.Usable() }
 		isTrusted := v.o.isBlind() && slices.ContainsFunc(v.o.Pods, isReadyOnIt)
 		return revision != v.target() && (v.worksOn(revision) || isTrusted)
 	})
@@ -205,19 +207,19 @@ func (v *view) workingRevision() string {
 
 // worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.
 func (v *view) worksOn(revision string) bool {
-	works := func(m guard.Member) bool { return serves(m) || m.Reached && !v.o.hasQuorum() }
+	works := func(m snapshot.Member) bool { return serves(m) || m.Reached && !v.o.hasQuorum() }
 	return v.o.anyPod(func(i int) bool { return v.o.Pod(i).Exists && v.o.Pod(i).Revision == revision && works(v.o.Member(i)) })
 }
 
 // allHaveUpgraded does not wait for Kubernetes, which moves on only when all pods are Ready. etcd raises its cluster
 // version earlier, and from then on a pod of the current revision could not join.
 func (v *view) allHaveUpgraded() bool {
-	runsAnotherMinor := func(m guard.Member) bool { return m.Reached && minorOf(m) != v.rec.OldVersion }
+	runsAnotherMinor := func(m snapshot.Member) bool { return m.Reached && minorOf(m) != v.rec.OldVersion }
 	return v.allHaveLeft() && v.worksOn(v.target()) && slices.ContainsFunc(v.o.Members, runsAnotherMinor)
 }
 
 // allHaveLeft says that etcd runs in every pod, and in none on the current revision.
 func (v *view) allHaveLeft() bool {
-	mayBeThere := func(p guard.Pod) bool { return p.Revision == v.o.Set.CurrentRevision || p.Started.IsZero() }
+	mayBeThere := func(p snapshot.Pod) bool { return p.Revision == v.o.Set.CurrentRevision || p.Started.IsZero() }
 	return len(v.o.Pods) > 0 && !slices.ContainsFunc(v.o.Pods, mayBeThere)
 }

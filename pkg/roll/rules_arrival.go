@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -81,7 +82,7 @@ func (v *view) verdictIsCurrent() bool {
 }
 
 // trialRefuses says that a rehearsal has proved the template wrong.
-func (v *view) trialRefuses() bool { return v.rehearses() && v.rec.Jobs.failedForGood() }
+func (v *view) trialRefuses() bool { return v.rehearses() && v.rec.Jobs.FailedForGood() }
 
 // needsMembersForVerdict says that the members must be asked about the template, although the rollout waits for a person.
 // For the trigger, this means an event.
@@ -91,7 +92,7 @@ func (v *view) needsMembersForVerdict() bool {
 		return false
 	case !v.verdictIsCurrent():
 		return true
-	case v.o.Status.Phase == PhasePaused && v.o.storedVerdict() == verdictOpen:
+	case v.o.Status.Phase == rollout.PhasePaused && v.o.storedVerdict() == verdictOpen:
 		// Nothing rests without a verdict, however long that takes.
 		return true
 	case v.rec.GatesPassed:
@@ -110,7 +111,7 @@ func (v *view) judgeAndWait(w wait, index int) Decision {
 	held.heldBy = w
 	switch objections := v.templateObjections(); {
 	case len(objections) > 0:
-		return held.block(ReasonGatesFailed, v.next.pod, objections, explain(objections))
+		return held.block(rollout.ReasonGatesFailed, v.next.pod, objections, explain(objections))
 	case v.earlyTrialIsDue():
 		return held.tryEarly()
 	case v.trialRefuses() && !v.o.OnlyMetadata && v.canJudgeTemplate():
@@ -129,7 +130,7 @@ func (v *view) keepWait(d *Decision) {
 	phase, reason, message, until := v.describe(v.heldBy, v.next.pod)
 	r, status := &d.Write.Record, &d.Write.Status
 	r.RecentRevisions = latest(1, r.RecentRevisions)
-	if phase != PhasePaused {
+	if phase != rollout.PhasePaused {
 		r.BlockedWhile, r.WaitsUntil = reason, until.UTC()
 		return
 	}
@@ -156,7 +157,7 @@ func (v *view) refuseMeanwhile(d Decision) Decision {
 	if !isFinal(objections) {
 		return d
 	}
-	refusal := held.block(ReasonGatesFailed, v.next.pod, objections, explain(objections))
+	refusal := held.block(rollout.ReasonGatesFailed, v.next.pod, objections, explain(objections))
 	if refusal.Write == nil {
 		return d
 	}
@@ -172,11 +173,11 @@ func (v *view) earlyTrialIsDue() bool {
 		return false
 	case jobs.Current != nil && !jobs.Current.Early:
 		return false
-	case jobs.failedForGood():
+	case jobs.FailedForGood():
 		// Only a person can ask for a retry.
-		return jobs.earlyTrial() == earlyRuns || v.o.ResumeToken != ""
+		return earlyTrialOf(jobs) == earlyRuns || v.o.ResumeToken != ""
 	}
-	return jobs.earlyTrial() != earlyOver
+	return earlyTrialOf(jobs) != earlyOver
 }
 
 // tryEarly starts or follows the early trial. The status shows the wait and not the Job, unless the trial does not pass.
@@ -194,9 +195,9 @@ func (v *view) tryEarly() Decision {
 		shown.Write.Record.Jobs = d.Write.Record.Jobs
 		d.Write = shown.Write
 	case v.showsWait(shown.Write):
-		d.Write, d.Step = nil, NoStep
+		d.Write, d.Step = nil, rollout.NoStep
 	default:
-		d.Write, d.Step = shown.Write, StepNote
+		d.Write, d.Step = shown.Write, rollout.StepNote
 	}
 	return d
 }
@@ -207,7 +208,7 @@ func (v *view) whyUntried(w wait) string {
 	jobs := v.rec.Jobs
 	hasEnded := jobs.Rehearsals > 0 || !jobs.Tried.IsZero()
 	switch {
-	case hasEnded && !jobs.objects():
+	case hasEnded && !jobs.Objects():
 		// An early trial that has ended without a start of etcd has left its reason here.
 		return jobs.Untried
 	case v.o.Draft != nil && v.o.Draft.Skipped != "":
@@ -216,7 +217,7 @@ func (v *view) whyUntried(w wait) string {
 		return "rehearsals are off"
 	case !v.rehearses():
 		return "the gate Rehearsal is overridden"
-	case jobs.objects():
+	case jobs.Objects():
 		return ""
 	case w == forPause, w == forApproval, !v.applies(forWindow, v.next.pod):
 		// An early trial runs only before a window, and not while a person is awaited.
@@ -226,7 +227,7 @@ func (v *view) whyUntried(w wait) string {
 }
 
 // earlyTrialEnded records a result that is no failure. It counts for no member, so the rehearsal and its trial stay due.
-func (v *view) earlyTrialEnded(job Job) Decision {
+func (v *view) earlyTrialEnded(job rollout.Job) Decision {
 	status := v.o.Job
 	message, whyNone := "the early trial has passed", status.Trial.LeftOut
 	if status.State == JobSkipped {
@@ -237,11 +238,11 @@ func (v *view) earlyTrialEnded(job Job) Decision {
 	}
 	d := v.endJob(job, message)
 	jobs := &d.Write.Record.Jobs
-	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{User: status.Trial.User}, 0
+	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, rollout.Trial{User: status.Trial.User}, 0
 	jobs.Tried, jobs.Untried = v.o.Now, whyNone
 	if status.State == JobPassed {
 		jobs.Version = status.Version
-		jobs.addNotChecked(status.Words)
+		addNotChecked(jobs, status.Words)
 	}
 	return d
 }

@@ -3,6 +3,8 @@ package roll
 import (
 	"slices"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // A drain has a deadline, and a rollout has none. Both wait for the same cool-down, but the rollout goes on at once, while
@@ -11,16 +13,7 @@ import (
 // drainReturnsWithin is long enough for a tool that pauses for a minute after each refusal, which itself takes eight seconds.
 const drainReturnsWithin = 75 * time.Second
 
-// heldDrains are the drains that have asked since the rollout began its last step. The next step forgets them, so a tool
-// that has given up delays the rollout only once.
-type heldDrains struct {
-	PodUIDs []string `json:"podUIDs,omitempty"`
-
-	// AwaitedSince is when the rollout could have gone on. It is zero until then.
-	AwaitedSince time.Time `json:"awaitedSince,omitzero"`
-}
-
-func (r *Record) noteDrain(o Observed) {
+func noteDrain(r *rollout.Record, o Observed) {
 	held := &r.Drains
 	held.PodUIDs = slices.DeleteFunc(slices.Clone(held.PodUIDs), func(uid string) bool { return o.indexOfPod(uid) == noPod })
 	asks := o.Intent.isDrain() && o.indexOfPod(o.Intent.PodUID) != noPod
@@ -29,11 +22,11 @@ func (r *Record) noteDrain(o Observed) {
 	}
 	// After a leader move, or the eviction of another pod, a drain needs its time again. A permission that is not used
 	// gives it none, or a tool that never evicts would hold the rollout for ever.
-	if e := r.Eviction; e != nil && (e.AllowedRequest == "" || e.hasBegun(o.Snapshot)) {
+	if e := r.Eviction; e != nil && (e.AllowedRequest == "" || evictionHasBegun(*e, o.Snapshot)) {
 		held.AwaitedSince = time.Time{}
 	}
 	if len(held.PodUIDs) == 0 {
-		*held = heldDrains{}
+		*held = rollout.HeldDrains{}
 	}
 }
 
@@ -49,7 +42,7 @@ func drainGoesFirst(v *view) (Decision, bool) {
 		// The rollout is the way off the drained nodes. An evicted pod would come back with the old placement.
 		return Decision{}, false
 	}
-	d := v.waitVisibly(ReasonEvicting, held[0], inASecond, "the rollout lets the drain of "+v.o.Set.PodName(held[0])+" go first")
+	d := v.waitVisibly(rollout.ReasonEvicting, held[0], inASecond, "the rollout lets the drain of "+v.o.Set.PodName(held[0])+" go first")
 	if drains.AwaitedSince.IsZero() {
 		d.Write.Record.Drains.AwaitedSince = v.o.Now
 		return d, true

@@ -7,6 +7,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -22,12 +24,12 @@ func evictingPod(v *view) (Decision, bool) {
 	case !v.o.OnlyMetadata && !v.o.Pod(e.Index).Exists && v.o.heldBack(e.Index):
 		// Kubernetes creates the new pod only when a lower one is Ready, which may take a repair. The gates see both pods.
 		return Decision{}, false
-	case e.hasBegun(v.o.Snapshot) && (!v.o.Now.Before(e.ReadyDeadline(v.o.Snapshot)) || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
+	case evictionHasBegun(*e, v.o.Snapshot) && (!v.o.Now.Before(EvictionDeadline(*e, v.o.Snapshot)) || v.o.Pod(e.Index).Trouble != snapshot.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
-	case (v.rec.openMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
+	case (v.rec.OpenMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
 		return v.readFirst(Members), true // for the result of a move, or to see whether an unready pod is back
 	default:
-		return v.wait(ReasonEvicting, e.Index, inASecond, v.o.Set.PodName(e.Index)+" is being evicted"), true
+		return v.wait(rollout.ReasonEvicting, e.Index, inASecond, v.o.Set.PodName(e.Index)+" is being evicted"), true
 	}
 }
 
@@ -40,7 +42,7 @@ func (v *view) answerEviction() Decision {
 		// The leader may have to move first, and a finished record does not track whether that
 		// succeeds. So the eviction gets a new record, but begins no rollout.
 		o := v.o
-		o.Record = v.rec.newRollout(o)
+		o.Record = newRollout(v.rec, o)
 		v = newView(o)
 	}
 	index := v.o.indexOfPod(v.o.Intent.PodUID)
@@ -48,41 +50,41 @@ func (v *view) answerEviction() Decision {
 	cannotAsk, doubted := blind || v.o.ConfigProblem != nil && !v.o.hasQuorum(), v.whyDoubted(index)
 	switch {
 	case pod.Missing():
-		return v.done(ReasonGone, "the pod to evict is gone")
-	case running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot):
-		return v.refuse(ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
+		return v.done(rollout.ReasonGone, "the pod to evict is gone")
+	case running != nil && running.Index != index && !evictionHasBegun(*running, v.o.Snapshot):
+		return v.refuse(rollout.ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
 	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
-		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown")
+		return v.refuse(rollout.ReasonConfigInvalid, index, "the limits are unknown")
 	case v.wouldGetUnusedRevision() && (len(v.o.Outdated()) > 0 || blind): // it would take a step of a rollout to get another one
-		return v.refuse(ReasonRevisionNotCurrent, index, fmt.Sprintf("Kubernetes would create the pod from revision %s, "+
+		return v.refuse(rollout.ReasonRevisionNotCurrent, index, fmt.Sprintf("Kubernetes would create the pod from revision %s, "+
 			"which no pod runs any more; it can be evicted when the rollout has finished", v.o.Set.CurrentRevision))
 	case !v.o.Probed: // only the members show whether a step is over
 		return v.readFirst(Members)
-	case step.is(StepMove):
-		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
+	case step.Is(rollout.StepMove):
+		return v.refuse(rollout.ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
 	case v.stepHoldsEviction(index):
-		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
+		return v.refuse(rollout.ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
 	case cannotAsk && v.o.Intent.CanWait:
-		return v.refuse(ReasonNoMemberAnswers, index, "only a drain goes on without a check of the members; "+v.whyBlind())
+		return v.refuse(rollout.ReasonNoMemberAnswers, index, "only a drain goes on without a check of the members; "+v.whyBlind())
 	case blind && v.doubtBesideBlindness() != "" && !v.o.surelyHasNoVote(index):
-		return v.refuse(ReasonNoMemberAnswers, index, v.doubtBesideBlindness()+"; see "+runbook.Address+"a-drain-does-not-continue; "+v.whyBlind())
+		return v.refuse(rollout.ReasonNoMemberAnswers, index, v.doubtBesideBlindness()+"; see "+runbook.Address+"a-drain-does-not-continue; "+v.whyBlind())
 	case blind && doubted != "":
-		return v.refuse(ReasonNoMemberAnswers, index, doubted+"; "+v.whyBlind())
+		return v.refuse(rollout.ReasonNoMemberAnswers, index, doubted+"; "+v.whyBlind())
 	case doubted != "":
-		return v.refuse(ReasonGatesFailed, index, doubted)
+		return v.refuse(rollout.ReasonGatesFailed, index, doubted)
 	}
 	verdict := v.judgeEviction(index)
 	switch {
 	case !verdict.Allows():
 		return v.refuse(v.gateReason(verdict), index, v.whyRefused(verdict))
 	case v.o.heldBack(index) && !v.o.isNoVoter(index): // by a pod that is not Ready, although its member serves
-		return v.refuse(ReasonGatesFailed, index, "Kubernetes would not create it again while "+v.o.Set.PodName(v.o.lowestUnusable())+" is not Ready")
+		return v.refuse(rollout.ReasonGatesFailed, index, "Kubernetes would not create it again while "+v.o.Set.PodName(v.o.lowestUnusable())+" is not Ready")
 	}
 	facts := v.deletionFacts(index)
 	facts.Pods[0].GatesPass = verdict.Allows() // an eviction has gates of its own
 	ruling := deletion.Judge(deletion.Proposal{Action: deletion.Drain, Pod: v.o.Set.PodName(index)}, facts)
 	if ruling.Answer == deletion.Forbidden {
-		return v.refuse(ReasonClaimDeleted, index, ruling.Why+"; for the way out, run: "+v.pluginCommand("status"))
+		return v.refuse(rollout.ReasonClaimDeleted, index, ruling.Why+"; for the way out, run: "+v.pluginCommand("status"))
 	}
 	d := v.prepareEviction(index, verdict)
 	if d.Disruption() == InterruptsMember && ruling.Answer == deletion.Choice {
@@ -107,13 +109,13 @@ func (v *view) whyRefused(verdict guard.Verdict) string {
 // drain, so for a drain, the gates judge the new pod like any other.
 func (v *view) stepHoldsEviction(index int) bool {
 	step := v.rec.Step
-	if !step.replaces() {
+	if !step.Replaces() {
 		return false
 	}
 	switch pod := v.o.Pod(step.Index); {
 	case step.Index == index && !pod.Ready: // a new pod that does not start may leave its node
 		return false
-	case v.o.Intent.CanWait, pod.Missing(), step.isOldPod(pod):
+	case v.o.Intent.CanWait, pod.Missing(), step.IsOldPod(pod):
 		return true
 	case step.Index != index:
 		return false
@@ -131,8 +133,8 @@ const drainMoveTries = 2
 // givesUpLeaderMove takes the decision to move the leadership. One that finds no member which could lead is never given up:
 // the followers may not reach each other, and have no quorum when the leader stops.
 func (v *view) givesUpLeaderMove(move Decision) bool {
-	wouldTryAgain := move.Step == StepMove && v.rec.countOf(v.o.moveAim(move.Pod)).Times >= drainMoveTries
-	return v.o.Intent.isDrain() && (wouldTryAgain || move.Reason == ReasonLeaderMoveFailed)
+	wouldTryAgain := move.Step == rollout.StepMove && v.rec.CountOf(v.o.moveAim(move.Pod)).Times >= drainMoveTries
+	return v.o.Intent.isDrain() && (wouldTryAgain || move.Reason == rollout.ReasonLeaderMoveFailed)
 }
 
 // prepareEviction allows an eviction whose gates pass. If the pod would lose its template, or its member leads, etcdroll
@@ -142,15 +144,15 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 	// and a start or a short partition is no reason for an upgrade.
 	isOut := v.o.state(index).down() || v.o.surelyHasNoVote(index) && !v.mayRaiseVersion(index)
 	getsTarget := v.o.RecreatesWithNewTemplate() && v.o.OutdatedAt(index) && !isOut
-	canKeep := getsTarget && v.o.Set.Strategy == guard.RollingUpdate && v.o.Pod(index).Revision == v.rec.Base
+	canKeep := getsTarget && v.o.Set.Strategy == snapshot.RollingUpdate && v.o.Pod(index).Revision == v.rec.Base
 	var d Decision
 	switch w := v.waitOf(task{index, eviction}); {
-	case canKeep && v.o.MayDelete == guard.Unknown:
+	case canKeep && v.o.MayDelete == snapshot.Unknown:
 		return v.readRights(noPod)
 	case canKeep && v.maySetRevision(v.rec.Base):
 		d = v.setCurrentRevision(v.rec.Base, index, v.o.Set.PodName(index)+" keeps its template, so Kubernetes now creates missing pods from it")
 	case getsTarget && w == forFlaw:
-		return v.refuse(ReasonGatesFailed, index, "it would get the new template, but "+v.flawFor(index)+v.rehearsalWords())
+		return v.refuse(rollout.ReasonGatesFailed, index, "it would get the new template, but "+v.flawFor(index)+v.rehearsalWords())
 	case getsTarget && w != noWait:
 		_, reason, why, _ := v.describe(w, index)
 		return v.refuse(reason, index, "it would get the new template, but "+why)
@@ -169,12 +171,12 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 		}
 		return v.allowEviction(index, verdict, "")
 	}
-	d.Verdict, d.Write.Record.Eviction = verdict, &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
+	d.Verdict, d.Write.Record.Eviction = verdict, &rollout.Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
 	return v.withSameStatus(d)
 }
 
 // refuse does not allow an eviction now. It takes no step, because the tool asks again.
-func (v *view) refuse(r Reason, index int, why string) Decision {
+func (v *view) refuse(r rollout.Reason, index int, why string) Decision {
 	return Decision{Outcome: Blocked, Reason: r, Message: v.o.Set.PodName(index) + " cannot be evicted yet: " + why, Pod: index}
 }
 
@@ -182,7 +184,7 @@ func (v *view) refuse(r Reason, index int, why string) Decision {
 // runs any more. This is so at the end of a rollout, until all pods are Ready. If the other members run
 // a new version of etcd, a member with the old version could not join them.
 func (v *view) wouldGetUnusedRevision() bool {
-	runsCurrent := func(p guard.Pod) bool { return p.Exists && p.Revision == v.o.Set.CurrentRevision }
+	runsCurrent := func(p snapshot.Pod) bool { return p.Exists && p.Revision == v.o.Set.CurrentRevision }
 	return !v.o.RecreatesWithNewTemplate() && !slices.ContainsFunc(v.o.Pods, runsCurrent)
 }
 
@@ -190,12 +192,12 @@ func (v *view) wouldGetUnusedRevision() bool {
 // gates pass. Unless the remark says otherwise, the member does not lead.
 func (v *view) allowEviction(index int, verdict guard.Verdict, remark string) Decision {
 	message := v.o.Set.PodName(index) + " may be evicted now" + remark
-	d := v.step(StepEvict, ReasonEvicting, index, message)
+	d := v.step(rollout.StepEvict, rollout.ReasonEvicting, index, message)
 	if v.wouldGetUnusedRevision() { // so this is a step that replaces the pod, except that another program deletes it
-		d = v.takeDown(StepReplace, ReasonEvicting, index, verdict, message)
+		d = v.takeDown(rollout.StepReplace, rollout.ReasonEvicting, index, verdict, message)
 	}
 	d.Verdict, d.Unready = verdict, v.o.podsWhere(func(i int) bool { return i != index && !v.o.Pod(i).Usable() })
-	d.Write.Record.rememberMembers(v.o.Snapshot)
-	d.Write.Record.Eviction = &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
+	rememberMembers(&d.Write.Record, v.o.Snapshot)
+	d.Write.Record.Eviction = &rollout.Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
 	return v.withSameStatus(d) // an eviction is no rollout, and tools wait for none
 }

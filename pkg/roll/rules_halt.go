@@ -4,16 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
-
-// Recovery says that all pods are up again while the rollout is halted.
-type Recovery struct {
-	HaltMessage string `json:"haltMessage"`          // the status shows it again if a pod fails
-	Healthy     bool   `json:"healthy,omitempty"`    // the members are healthy too
-	CauseGone   bool   `json:"causeGone,omitempty"`  // and the pod is not just back on an older revision
-	AutoResume  bool   `json:"autoResume,omitempty"` // and the rollout waits only for the other gates
-}
 
 // CauseGone says that the rollout is halted, and that only the resume is missing.
 func (o Observed) CauseGone() bool {
@@ -23,7 +17,7 @@ func (o Observed) CauseGone() bool {
 	}
 	if o.Probed {
 		v := newView(o)
-		return v.withoutStaleAlarm(v.judge(guard.HealthOnly)).For(guard.ForHealth).Allows()
+		return v.withoutStaleAlarm(v.judge(snapshot.HealthOnly)).For(guard.ForHealth).Allows()
 	}
 	return !slices.ContainsFunc(o.Pods, isDown)
 }
@@ -35,9 +29,9 @@ func (v *view) halted() Decision {
 	}
 	d := v.resume("; etcdroll checks all gates again")
 	r := &d.Write.Record
-	r.reset(manualResume)
+	r.Reset(rollout.ManualResume)
 	if p := r.Promotion; p != nil { // its writes are a count that ends in a halt, too
-		r.Promotion = &Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
+		r.Promotion = &rollout.Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
 	}
 	return d
 }
@@ -64,7 +58,7 @@ func (v *view) withResume(d Decision) Decision {
 	resumed := after.halted()
 	resumed.Rule = d.Rule
 	// An eviction may move the leader or lower the partition during a halt. Its step must still be followed to its end.
-	if step := after.rec.Step; step.is(StepMove) || v.o.Set.Unlocked() {
+	if step := after.rec.Step; step.Is(rollout.StepMove) || v.o.Set.Unlocked() {
 		resumed.Write.Record.Step = step
 	}
 	if d.Write == nil {
@@ -76,9 +70,9 @@ func (v *view) withResume(d Decision) Decision {
 
 // resume ends the halt. why continues the message.
 func (v *view) resume(why string) Decision {
-	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
+	d := v.step(rollout.StepResume, rollout.ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
 	r := &d.Write.Record
-	r.reset(haltChange)
+	r.Reset(rollout.HaltChange)
 	if job := r.Jobs.Current; job != nil && job.Failure != "" { // once its Job is deleted, the hook is due again
 		r.Jobs.Current = new(*job)
 		r.Jobs.Current.Over = true
@@ -89,12 +83,12 @@ func (v *view) resume(why string) Decision {
 
 var (
 	// haltsAboutAPod are the halts of which the pods and the members show whether their cause lasts.
-	haltsAboutAPod = []Reason{
-		ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodStuckTerminating, ReasonPodNotRecreated, ReasonDeleteNeeded,
+	haltsAboutAPod = []rollout.Reason{
+		rollout.ReasonNotReady, rollout.ReasonPodBroken, rollout.ReasonUnschedulable, rollout.ReasonNotHealthy, rollout.ReasonPodStuckTerminating, rollout.ReasonPodNotRecreated, rollout.ReasonDeleteNeeded,
 	}
 	// haltsAboutTheTemplate are the halts after a pod has tried the new template in vain.
-	haltsAboutTheTemplate = []Reason{
-		ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodNotRecreated, ReasonHookFailed,
+	haltsAboutTheTemplate = []rollout.Reason{
+		rollout.ReasonNotReady, rollout.ReasonPodBroken, rollout.ReasonUnschedulable, rollout.ReasonNotHealthy, rollout.ReasonPodNotRecreated, rollout.ReasonHookFailed,
 	}
 )
 
@@ -111,23 +105,23 @@ func (v *view) watchHalt() Decision {
 	case v.o.OnlyMetadata:
 		return v.reportRecovery(stored)
 	case v.deletionIsOutdated():
-		d := v.withSameStatus(v.step(StepNote, ReasonDeleteNeeded, noPod, "the pod has recovered or was replaced; to resume, run: "+v.pluginCommand("resume")))
+		d := v.withSameStatus(v.step(rollout.StepNote, rollout.ReasonDeleteNeeded, noPod, "the pod has recovered or was replaced; to resume, run: "+v.pluginCommand("resume")))
 		d.Write.Status.Message, d.Write.Record.About = d.Message, nil
 		return d
 	case !slices.Contains(haltsAboutAPod, v.o.Status.Reason) || slices.ContainsFunc(v.o.Pods, isDown):
 		return v.reportRecovery(nil)
 	case !v.o.Probed:
 		return v.readFirst(Members)
-	case !guard.JudgeGate(guard.PodsReady, v.o.Snapshot, guard.HealthOnly).Passed: // the pod itself will show when it is Ready
+	case !guard.JudgeGate(guard.PodsReady, v.o.Snapshot, snapshot.HealthOnly).Passed: // the pod itself will show when it is Ready
 		return v.reportRecovery(nil)
 	}
-	now := Recovery{HaltMessage: v.o.Status.Message}
+	now := rollout.Recovery{HaltMessage: v.o.Status.Message}
 	if stored != nil {
 		now.HaltMessage = stored.HaltMessage
 	}
-	verdict := v.withoutStaleAlarm(v.judge(guard.Plan{Pod: v.next.pod}))
+	verdict := v.withoutStaleAlarm(v.judge(snapshot.Plan{Pod: v.next.pod}))
 	now.Healthy = verdict.For(guard.ForHealth).Allows()
-	now.CauseGone = now.Healthy && v.podOfHaltRecovered() && verdict.Get(guard.ReadyLongEnough).Code != guard.CodeRestartedOnProbation
+	now.CauseGone = now.Healthy && v.podOfHaltRecovered() && verdict.Get(guard.ReadyLongEnough).Code != snapshot.CodeRestartedOnProbation
 	now.AutoResume = now.CauseGone && v.rec.PassingHalt && v.o.Limits.AutoResume && !v.o.Paused && v.o.ConfigProblem == nil
 	if now.AutoResume && verdict.Allows() {
 		return v.resume(", because its cause is gone and all gates pass (autoResume)")
@@ -137,8 +131,8 @@ func (v *view) watchHalt() Decision {
 
 // deletionIsOutdated says that the halt still asks a person to delete a pod, which may now cost the quorum.
 func (v *view) deletionIsOutdated() bool {
-	return v.o.Status.Reason == ReasonDeleteNeeded && v.rec.Recovery == nil && slices.ContainsFunc(v.rec.About, func(i int) bool {
-		return v.o.Pod(i).Created.After(v.rec.openStop().From) || !v.o.state(i).down() && v.o.state(i) != podWaiting
+	return v.o.Status.Reason == rollout.ReasonDeleteNeeded && v.rec.Recovery == nil && slices.ContainsFunc(v.rec.About, func(i int) bool {
+		return v.o.Pod(i).Created.After(v.rec.OpenStop().From) || !v.o.state(i).down() && v.o.state(i) != podWaiting
 	})
 }
 
@@ -146,7 +140,7 @@ func (v *view) deletionIsOutdated() bool {
 // new template.
 func (v *view) podOfHaltRecovered() bool {
 	switch reason := v.o.Status.Reason; {
-	case reason == ReasonPodStuckTerminating, reason == ReasonDeleteNeeded:
+	case reason == rollout.ReasonPodStuckTerminating, reason == rollout.ReasonDeleteNeeded:
 		return true
 	case len(v.rec.About) == 0: // the halt names no pod, or no longer does
 		return len(v.o.Outdated()) < v.o.Set.PodCount()
@@ -155,7 +149,7 @@ func (v *view) podOfHaltRecovered() bool {
 }
 
 // reportRecovery rewrites the message of the halt if it is outdated. With nil, the cause lasts.
-func (v *view) reportRecovery(now *Recovery) Decision {
+func (v *view) reportRecovery(now *rollout.Recovery) Decision {
 	stored := v.rec.Recovery
 	d := v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID)
 	if now != nil && now.AutoResume { // the gates may pass at any time, and the trigger's own events become rare
@@ -176,7 +170,7 @@ func (v *view) reportRecovery(now *Recovery) Decision {
 	default:
 		status.Message = "all members are healthy again, but the new template has not worked (" + now.HaltMessage + "); change it, or to try it again, run: " + command
 	}
-	d.Step, d.Message, d.Write = StepNote, status.Message, &Write{Record: v.rec.clone(), Status: status}
+	d.Step, d.Message, d.Write = rollout.StepNote, status.Message, &rollout.Write{Record: v.rec.Clone(), Status: status}
 	d.Write.Record.Recovery = now
 	return d
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // This file follows the Job in the record to its end. rules_jobs.go says which Job is due, and what waits for it.
@@ -31,17 +33,17 @@ func watchJob(v *view) (Decision, bool) {
 		return v.readFirst(JobProgress), true
 	}
 	job.Seen = job.Seen || status.UID != ""
-	creations := v.rec.countOf(aim{createsJob, job.Name})
+	creations := v.rec.CountOf(rollout.Aim{rollout.CreatesJob, job.Name})
 	switch {
 	case over:
 		return v.removeJob(job)
-	case job.Early && (status.State == JobPassed || status.State == JobSkipped && v.rec.Jobs.maySkipEarlyTrial()):
+	case job.Early && (status.State == JobPassed || status.State == JobSkipped && v.rec.Jobs.MaySkipEarlyTrial()):
 		return v.earlyTrialEnded(job), true
 	case status.State == JobPassed:
 		return v.jobPassed(job), true
 	case status.State == JobUndecided && v.rec.Jobs.Undecided < maxUndecided:
 		return v.rehearsalGoesOn(job), true
-	case status.State == JobSkipped && !v.rec.Jobs.rehearsalRefused():
+	case status.State == JobSkipped && !v.rec.Jobs.RehearsalRefused():
 		return v.rehearsalSkipped(job), true
 	case status.State == JobSkipped:
 		return v.jobFailed(job, "it has failed before, and cannot be repeated: "+status.Words), true
@@ -54,7 +56,7 @@ func watchJob(v *view) (Decision, bool) {
 	case status.State == JobAbsent && creations.IsLoop() && !v.callUnderWay(job):
 		return v.jobFailed(job, fmt.Sprintf("etcdroll has asked for the Job %d times, and has never found it; "+
 			"something deletes it, or the log of the function has the error of its creation", creations.Times)), true
-	case job.Kind == JobRehearsal && job.Seen && v.since(job.Started) >= v.o.Limits.ReadyTimeout+time.Hour:
+	case job.Kind == rollout.JobRehearsal && job.Seen && v.since(job.Started) >= v.o.Limits.ReadyTimeout+time.Hour:
 		return v.jobFailed(job, cmp.Or(status.Words, "it has not ended")), true
 	case job.Seen && !v.rec.Jobs.Current.Seen:
 		return v.noteJob(&job, "Job "+job.Name+" exists"), true
@@ -64,30 +66,30 @@ func watchJob(v *view) (Decision, bool) {
 
 // callUnderWay says that the process that has announced a call for the Job could still make it when the
 // Job was read. Now may be later, because the members are asked afterwards.
-func (v *view) callUnderWay(job Job) bool {
+func (v *view) callUnderWay(job rollout.Job) bool {
 	return v.o.Job.At.Sub(job.Announced) < v.o.Limits.CallWindow
 }
 
 // unwanted says that no step will ask for the result. A pause does not end a hook, which may be half done.
-func (v *view) unwanted(job Job) bool {
+func (v *view) unwanted(job rollout.Job) bool {
 	settingsKnown := !v.o.OnlyMetadata && v.o.ConfigProblem == nil
 	switch {
 	case job.Target != v.target(), job.Index >= v.o.Set.Replicas:
 		return true
-	case job.Kind == JobRehearsal:
+	case job.Kind == rollout.JobRehearsal:
 		isOutOfTime := v.o.StandsStill()
 		if job.Early {
 			isOutOfTime = v.o.NeedsPerson() || settingsKnown && !v.applies(forWindow, job.Index)
 		}
 		return isOutOfTime || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
-	case job.Kind == JobBefore:
+	case job.Kind == rollout.JobBefore:
 		return settingsKnown && job.CronJob != v.o.Limits.BeforeHook
 	}
 	return settingsKnown && job.CronJob != v.o.Limits.AfterEachHook
 }
 
 // removeJob deletes the Job, and forgets it when it is gone and no process may still create it.
-func (v *view) removeJob(job Job) (Decision, bool) {
+func (v *view) removeJob(job rollout.Job) (Decision, bool) {
 	status := v.o.Job
 	mayAppear := !job.Seen && status.At.Sub(job.Announced) < v.o.Limits.CallWindow*3/2 // clocks may differ by half of it
 	switch {
@@ -102,7 +104,7 @@ func (v *view) removeJob(job Job) (Decision, bool) {
 }
 
 // endJob writes that the Job is over, and deletes it if it was found.
-func (v *view) endJob(job Job, message string) Decision {
+func (v *view) endJob(job rollout.Job, message string) Decision {
 	job.Over = true
 	if v.o.Job.UID == "" {
 		return v.noteJob(&job, message)
@@ -114,10 +116,10 @@ func (v *view) endJob(job Job, message string) Decision {
 }
 
 // noteJob writes the Job into the record. The status stays, unless it is about an earlier template and shows no wait.
-func (v *view) noteJob(job *Job, message string) Decision {
-	d := v.step(StepNote, v.rec.Jobs.Current.reason(), noPod, message)
+func (v *view) noteJob(job *rollout.Job, message string) Decision {
+	d := v.step(rollout.StepNote, v.rec.Jobs.Current.Reason(), noPod, message)
 	d.Outcome, d.Write.Record.Jobs.Current = Waiting, job
-	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != PhaseHalted {
+	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != rollout.PhaseHalted {
 		d.Write.Status = v.o.Status
 	}
 	if v.leavesVerdictDue(job == nil) {
@@ -133,26 +135,26 @@ func (v *view) leavesVerdictDue(isGone bool) bool {
 	if jobs.Current.Target != v.target() {
 		return v.o.StandsStill()
 	}
-	lacksAPass := jobs.Current.Early && jobs.earlyTrial() != earlyOver
-	return isGone && lacksAPass && v.o.Status.Phase == PhasePending
+	lacksAPass := jobs.Current.Early && earlyTrialOf(jobs) != earlyOver
+	return isGone && lacksAPass && v.o.Status.Phase == rollout.PhasePending
 }
 
-func (v *view) jobPassed(job Job) Decision {
+func (v *view) jobPassed(job rollout.Job) Decision {
 	d := v.endJob(job, job.Describe(v.o.Set)+" has passed")
 	r, at := &d.Write.Record, cmp.Or(v.o.Job.Finished, v.o.Now)
 	switch job.Kind {
-	case JobRehearsal:
-		v.noteVerdict(&r.Jobs, &Rehearsal{PodUID: job.PodUID, At: v.o.Now})
+	case rollout.JobRehearsal:
+		v.noteVerdict(&r.Jobs, &rollout.Rehearsal{PodUID: job.PodUID, At: v.o.Now})
 		r.Jobs.Version, r.Jobs.Untried = v.o.Job.Version, ""
 		r.Jobs.Rehearsals++
 		r.Jobs.FirstPassed = cmp.Or(r.Jobs.FirstPassed, v.o.Now)
-		r.Jobs.addNotChecked(v.o.Job.Words)
+		addNotChecked(&r.Jobs, v.o.Job.Words)
 		if len(r.Jobs.NotChecked) > 0 {
 			d.Message += "; not checked: " + strings.Join(r.Jobs.NotChecked, "; ")
 		}
-	case JobBefore:
+	case rollout.JobBefore:
 		r.Jobs.Before, r.Jobs.BeforeRuns = at, r.Jobs.BeforeRuns+1
-	case JobAfterEach:
+	case rollout.JobAfterEach:
 		r.Jobs.Owed = slices.DeleteFunc(slices.Clone(r.Jobs.Owed), func(i int) bool { return i == job.Index })
 		if times, replaced := r.Pods[job.Index]; replaced && !times.Began.After(job.Started) {
 			times.AfterEach = at
@@ -160,21 +162,21 @@ func (v *view) jobPassed(job Job) Decision {
 		}
 	}
 	if !v.o.StandsStill() {
-		d.Write.Status = Status{Phase: PhaseRolling, Reason: d.Reason, Message: d.Message}
+		d.Write.Status = rollout.Status{Phase: rollout.PhaseRolling, Reason: d.Reason, Message: d.Message}
 	}
 	return d
 }
 
 // jobFailed only records the failure. It is reported by the rules that wait for the Job, which come after the repairs.
-func (v *view) jobFailed(job Job, words string) Decision {
+func (v *view) jobFailed(job rollout.Job, words string) Decision {
 	words = cmp.Or(words, "no reason given") // an empty failure would count as a pass
 	message := fmt.Sprintf("%s has failed: %s", job.Describe(v.o.Set), words)
-	if job.Kind != JobRehearsal {
+	if job.Kind != rollout.JobRehearsal {
 		job.Failure = words
 		return v.noteJob(&job, message)
 	}
 	d := v.endJob(job, message)
-	result := &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words, Final: v.o.Job.Final, OtherCause: !v.rec.Jobs.Refused}
+	result := &rollout.Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words, Final: v.o.Job.Final, OtherCause: !v.rec.Jobs.Refused}
 	result.FailsSince = v.o.Now
 	if last := v.lastRehearsal(job); v.retries(job) {
 		result.Retries, result.FailsSince = last.Retries+1, cmp.Or(last.FailsSince, last.At)
@@ -187,7 +189,7 @@ func (v *view) jobFailed(job Job, words string) Decision {
 }
 
 // rehearsalGoesOn records no result, so the rehearsal is still due, and its next Job follows at once.
-func (v *view) rehearsalGoesOn(job Job) Decision {
+func (v *view) rehearsalGoesOn(job rollout.Job) Decision {
 	d := v.endJob(job, job.Describe(v.o.Set)+" needs another Job: "+v.o.Job.Words)
 	jobs := &d.Write.Record.Jobs
 	jobs.Trial = v.o.Job.Trial
@@ -197,17 +199,17 @@ func (v *view) rehearsalGoesOn(job Job) Decision {
 
 // rehearsalSkipped lets the rollout go on, because a namespace without room for one more pod could otherwise never
 // change its template. It does not count as a pass.
-func (v *view) rehearsalSkipped(job Job) Decision {
+func (v *view) rehearsalSkipped(job rollout.Job) Decision {
 	why := v.o.Job.Words
 	d := v.endJob(job, job.Describe(v.o.Set)+" is skipped, because "+why)
-	d.Write.Status = Status{Phase: PhaseRolling, Reason: d.Reason, Message: d.Message}
+	d.Write.Status = rollout.Status{Phase: rollout.PhaseRolling, Reason: d.Reason, Message: d.Message}
 	jobs := &d.Write.Record.Jobs
-	v.noteVerdict(jobs, &Rehearsal{PodUID: job.PodUID, At: v.o.Now})
+	v.noteVerdict(jobs, &rollout.Rehearsal{PodUID: job.PodUID, At: v.o.Now})
 	jobs.Skipped = why
-	jobs.addNotChecked("the whole template, because " + why)
+	addNotChecked(jobs, "the whole template, because "+why)
 	return d
 }
 
-func (v *view) noteVerdict(jobs *Jobs, result *Rehearsal) {
+func (v *view) noteVerdict(jobs *rollout.Jobs, result *rollout.Rehearsal) {
 	jobs.Rehearsal, jobs.Trial, jobs.Undecided = result, v.o.Job.Trial, 0
 }

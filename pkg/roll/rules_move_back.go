@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // strandedFollower gives the leadership back if a follower cannot reach the member that etcdroll has moved it to.
@@ -16,7 +17,7 @@ import (
 //
 // The rule comes before those for evictions, halts and pauses, because it only undoes etcdroll's own step.
 func strandedFollower(v *view) (Decision, bool) {
-	move := v.rec.openMove()
+	move := v.rec.OpenMove()
 	from, to := indexOf(v.o.Snapshot, move.From), indexOf(v.o.Snapshot, move.To)
 	follows := func(i int) bool {
 		return i >= 0 && v.o.Member(i).Leader == move.To && v.o.Member(i).Term == v.rec.Term+1
@@ -28,7 +29,7 @@ func strandedFollower(v *view) (Decision, bool) {
 		// A member is without a leader for a moment in each election, and after its start. One that knows the leader
 		// but not its term gets heartbeats and no entries, which etcd sends on another connection.
 		m, ranBefore := v.o.Member(i), v.o.Pod(i).Started.Before(move.Started)
-		if m.Reached && !follows(i) && m.Read != guard.Yes && ranBefore && v.since(move.Started) >= findsNewLeaderWithin {
+		if m.Reached && !follows(i) && m.Read != snapshot.Yes && ranBefore && v.since(move.Started) >= findsNewLeaderWithin {
 			return v.moveBack(move, from, to, i), true
 		}
 	}
@@ -36,31 +37,24 @@ func strandedFollower(v *view) (Decision, bool) {
 }
 
 // indexOf is the index of the pod in which this member answers; -1 when there is none.
-func indexOf(s guard.Snapshot, id guard.ID) int {
-	return slices.IndexFunc(s.Members, func(m guard.Member) bool { return m.Reached && m.ID == id && id != 0 })
+func indexOf(s snapshot.Snapshot, id snapshot.ID) int {
+	return slices.IndexFunc(s.Members, func(m snapshot.Member) bool { return m.Reached && m.ID == id && id != 0 })
 }
 
 // moveBack undoes the move, and halts a rollout.
-func (v *view) moveBack(move UnconfirmedMove, from, to, stranded int) Decision {
+func (v *view) moveBack(move rollout.UnconfirmedMove, from, to, stranded int) Decision {
 	name := v.o.Set.PodName
 	message := fmt.Sprintf("%s does not reach the new leader %s, so the leadership moves back to %s; check the network between %[1]s and %[2]s", name(stranded), name(to), name(from))
-	d := v.halt(ReasonLeaderMoveFailed, from, message)
+	d := v.halt(rollout.ReasonLeaderMoveFailed, from, message)
 	if v.lastRolloutStaysFinished() || v.o.Halted() { // the move was for an eviction
-		d = v.withSameStatus(v.step(StepNote, ReasonLeaderMoveFailed, from, message))
+		d = v.withSameStatus(v.step(rollout.StepNote, rollout.ReasonLeaderMoveFailed, from, message))
 	}
 	r := &d.Write.Record
-	r.countMove(v.o.Snapshot, move)
-	r.Step, r.UnconfirmedMove = nil, &UnconfirmedMove{To: move.From, Started: v.o.Now} // without From, this move is never undone
-	r.BrokenLink = &BrokenLink{Between: [2]int{stranded, to}, Seen: v.o.Now}
+	countMove(r, v.o.Snapshot, move)
+	r.Step, r.UnconfirmedMove = nil, &rollout.UnconfirmedMove{To: move.From, Started: v.o.Now} // without From, this move is never undone
+	r.BrokenLink = &rollout.BrokenLink{Between: [2]int{stranded, to}, Seen: v.o.Now}
 	d.Effect = Effect{Kind: MoveLeader, Index: to, From: move.To, To: move.From}
 	return d
-}
-
-// BrokenLink is a connection between two members that a leader move has shown to be broken. It outlasts its rollout
-// or eviction, because a drain would otherwise repeat the move every few seconds.
-type BrokenLink struct {
-	Between [2]int    `json:"between"` // indexes of the pods
-	Seen    time.Time `json:"seen"`
 }
 
 // tcpGivesUp is how long Linux retransmits by default. After that, etcd's metrics show a broken connection.

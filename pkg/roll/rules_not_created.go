@@ -1,6 +1,10 @@
 package roll
 
-import "time"
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
+)
 
 // While a step has lowered the partition, the validating lock policy refuses every new template, a revert too. So if
 // Kubernetes does not create the new pod, etcdroll locks long before the deadline of the step.
@@ -11,17 +15,17 @@ const (
 )
 
 // awaitCreation waits for the new pod while the StatefulSet is unlocked. After the lock, the step goes on waiting.
-func (v *view) awaitCreation(step Step) Decision {
+func (v *view) awaitCreation(step rollout.Step) Decision {
 	name := v.o.Set.PodName(step.Index)
 	overdue := !v.o.Pod(step.Index).Exists && v.since(step.Started) >= usualReplacement
 	switch {
 	case !overdue, v.late(step), v.evictedAfterUpgrade():
 	case step.GoneAt.IsZero():
-		d := v.waitVisibly(ReasonPodMissing, step.Index, soon, name+" has stopped; waiting for Kubernetes to create its new pod")
+		d := v.waitVisibly(rollout.ReasonPodMissing, step.Index, soon, name+" has stopped; waiting for Kubernetes to create its new pod")
 		d.Write.Record.Step.GoneAt = v.o.Now
 		return v.keepStatus(d)
 	case v.since(step.GoneAt) >= createdWithin:
-		d := v.lock(ReasonPodMissing, step.Index,
+		d := v.lock(rollout.ReasonPodMissing, step.Index,
 			"Kubernetes does not create "+name+"; the StatefulSet is locked again, so that you can change or revert the template")
 		if !v.o.heldBack(step.Index) {
 			d.Write.Record.Step.LockedAt = v.o.Now
@@ -39,7 +43,7 @@ func (v *view) evictedAfterUpgrade() bool {
 
 // onlyOldTemplateAdmitted says that the pod appeared as soon as the lock gave it the old template. So the new one was the
 // obstacle, and another attempt would only stop the member again.
-func (s Step) onlyOldTemplateAdmitted(o Observed) bool {
+func onlyOldTemplateAdmitted(s rollout.Step, o Observed) bool {
 	if s.LockedAt.IsZero() || s.Target != o.Set.UpdateRevision {
 		return false
 	}

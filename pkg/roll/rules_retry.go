@@ -3,6 +3,8 @@ package roll
 import (
 	"cmp"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // A failed rehearsal keeps the new template from a pod that is down. Its cause may be gone by now, as after a registry's
@@ -22,7 +24,7 @@ func (v *view) rehearsalObjection(index int) string {
 	switch {
 	case isSwitchedOff, hasNoVerdict && v.worksOn(v.target()):
 		return ""
-	case jobs.rehearsalRefused():
+	case jobs.RehearsalRefused():
 		return "the new template has failed its rehearsal"
 	case jobs.NoNode && pod.exists && !pod.hasNoNode: // a pod without a node has none to lose
 		return "the rehearsal has found no node that starts the new template"
@@ -35,7 +37,7 @@ func (v *view) retryRehearsal(w wait) (Decision, bool) {
 	index, jobs := v.next.pod, v.rec.Jobs
 	job := v.rehearsalFor(index)
 	waitsForIt := (w == forFlaw || w == forJobs) && (v.rehearsalObjection(index) != "" || v.retries(job))
-	creationWasLost := jobs.Current.isOpen(JobRehearsal, v.target()) && v.o.Job.State == JobAbsent && !v.callUnderWay(*jobs.Current)
+	creationWasLost := jobs.Current.IsOpen(rollout.JobRehearsal, v.target()) && v.o.Job.State == JobAbsent && !v.callUnderWay(*jobs.Current)
 	switch {
 	case !waitsForIt, !v.rehearses(), !v.o.Blocked(), !v.o.state(index).down():
 		return Decision{}, false
@@ -53,7 +55,7 @@ func (v *view) retryRehearsal(w wait) (Decision, bool) {
 	case d.Outcome == Blocked && creationWasLost:
 		return v.endJob(job, d.Message), true
 	case d.Outcome == Blocked: // the Job cannot be created, which is no news beside a member that is down
-		d = v.step(StepNote, d.Reason, index, d.Message)
+		d = v.step(rollout.StepNote, d.Reason, index, d.Message)
 		d.Outcome = Waiting
 	}
 	if !creationWasLost {
@@ -61,26 +63,26 @@ func (v *view) retryRehearsal(w wait) (Decision, bool) {
 	}
 	d.Write.ClearResume = v.o.ResumeToken != ""
 	started := d.Write.Record.Jobs
-	d.Write.Record = v.rec.clone() // with the block about the pod
+	d.Write.Record = v.rec.Clone() // with the block about the pod
 	d.Write.Record.Jobs = started
 	return v.withSameStatus(d), true
 }
 
-func (v *view) retryIsDue(job Job) bool {
+func (v *view) retryIsDue(job rollout.Job) bool {
 	jobs := v.rec.Jobs
-	last := *cmp.Or(jobs.Rehearsal, &Rehearsal{})
+	last := *cmp.Or(jobs.Rehearsal, &rollout.Rehearsal{})
 	if last.PodUID != job.PodUID { // only the failures for this pod lengthen the wait
 		last.Retries = 0
 	}
 	tried := latestOf(last.At, jobs.RefusedAt, jobs.Retried)
-	isBetweenTwoJobs := jobs.underWay() && v.since(jobs.Retried) >= time.Second
-	return v.o.ResumeToken != "" || isBetweenTwoJobs || v.since(tried) >= last.lasts()
+	isBetweenTwoJobs := jobs.UnderWay() && v.since(jobs.Retried) >= time.Second
+	return v.o.ResumeToken != "" || isBetweenTwoJobs || v.since(tried) >= rehearsalCounts(last)
 }
 
 // rehearsalWords continues a message with what Kubernetes or etcd has last said in a rehearsal that does not pass.
 func (v *view) rehearsalWords() string {
 	jobs, status := v.rec.Jobs, v.o.Job
-	isOpen := jobs.Current.isOpen(JobRehearsal, v.target()) && status != nil
+	isOpen := jobs.Current.IsOpen(rollout.JobRehearsal, v.target()) && status != nil
 	switch {
 	case isOpen && (status.State == JobStuck || status.NoNode):
 		return ": " + status.Words

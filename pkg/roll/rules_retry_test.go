@@ -4,11 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // withJobs is watched, while each Job that etcdroll creates is in this state at once. It counts the Jobs by their kind.
-func withJobs(o Observed, d time.Duration, stateOf func(JobKind) JobState) (_ Observed, takesDown bool, jobs map[JobKind]int) {
-	jobs = map[JobKind]int{}
+func withJobs(o Observed, d time.Duration, stateOf func(rollout.JobKind) JobState) (_ Observed, takesDown bool, jobs map[rollout.JobKind]int) {
+	jobs = map[rollout.JobKind]int{}
 	for end := o.Now.Add(d); !o.Now.After(end); o = with(o, later(time.Second)) {
 		if job := o.Record.Jobs.Current; job != nil && job.Over {
 			o = with(o, jobIs(JobAbsent, ""))
@@ -26,7 +28,9 @@ func withJobs(o Observed, d time.Duration, stateOf func(JobKind) JobState) (_ Ob
 	return o, false, jobs
 }
 
-func allJobs(state JobState) func(JobKind) JobState { return func(JobKind) JobState { return state } }
+func allJobs(state JobState) func(rollout.JobKind) JobState {
+	return func(rollout.JobKind) JobState { return state }
+}
 
 // Case SS-47 in test/cases.
 func TestARepairUsesNoTemplateThatFindsNoNode(t *testing.T) {
@@ -56,7 +60,7 @@ func refusedAndBroken() Observed {
 // Case SS-47 in test/cases.
 func TestAnOldFailureIsTriedAgainWhileAPodIsBroken(t *testing.T) {
 	o, replaced, jobs := withJobs(refusedAndBroken(), 4*time.Minute, allJobs(JobPassed))
-	if replaced || jobs[JobRehearsal] > 0 {
+	if replaced || jobs[rollout.JobRehearsal] > 0 {
 		t.Errorf("a fresh failure: replaced %t after %v", replaced, jobs)
 	}
 	if _, replaced, _ = withJobs(o, 2*time.Minute, allJobs(JobPassed)); !replaced {
@@ -67,7 +71,7 @@ func TestAnOldFailureIsTriedAgainWhileAPodIsBroken(t *testing.T) {
 		t.Error("a resume does not try it at once")
 	}
 	o, replaced, jobs = withJobs(o, 2*time.Hour, allJobs(JobFailed))
-	if replaced || jobs[JobRehearsal] < 12 || jobs[JobRehearsal] > 20 || !o.Blocked() || !strings.Contains(o.Record.Command, promoteCommand) {
+	if replaced || jobs[rollout.JobRehearsal] < 12 || jobs[rollout.JobRehearsal] > 20 || !o.Blocked() || !strings.Contains(o.Record.Command, promoteCommand) {
 		t.Errorf("the cause lasts: replaced %t after %v; %+v", replaced, jobs, o.Status)
 	}
 }
@@ -84,7 +88,7 @@ func TestOneFailedPullDoesNotForbidRepairsForEver(t *testing.T) {
 	o = afterStep(o, comesBack(1), crashing(1), jobIs(JobAbsent, ""))
 	o = with(afterStep(afterStep(o)), later(24*time.Hour))
 	for state, want := range map[JobState]bool{JobPassed: true, JobRunning: true, JobStuck: false} {
-		if o, replaced, jobs := withJobs(o, time.Minute, allJobs(state)); replaced != want || jobs[JobRehearsal] != 1 {
+		if o, replaced, jobs := withJobs(o, time.Minute, allJobs(state)); replaced != want || jobs[rollout.JobRehearsal] != 1 {
 			t.Errorf("state %d: replaced %t after %v: %s", state, replaced, jobs, o.Status.Message)
 		}
 	}

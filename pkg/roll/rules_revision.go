@@ -3,19 +3,13 @@ package roll
 import (
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // A locked StatefulSet creates a missing pod from status.currentRevision. Kubernetes advances this field only after all
 // pods are updated and Ready, which is too late for a pod that cannot run on it. So etcdroll sets the field itself. The
 // StatefulSet stays locked throughout, and its spec, which other tools apply, is not touched. ADR 23 has the reasons.
-
-// Promotion says that etcdroll has changed the current revision, and that no finished step has proved the new one since.
-type Promotion struct {
-	From   string `json:"from"`
-	To     string `json:"to"`
-	Writes int    `json:"writes"` // of To; 0 if it has never been the current revision
-}
 
 // maxPromotionWrites limits the promotions of one template that etcdroll itself takes back in between.
 const maxPromotionWrites = 10
@@ -26,7 +20,7 @@ func (v *view) mayPromote() bool {
 
 // maySetRevision treats a revision that does not stay like a missing permission.
 func (v *view) maySetRevision(revision string) bool {
-	return v.o.MaySetRevision == guard.Yes && !v.rec.countOf(aim{writesRevision, revision}).IsLoop()
+	return v.o.MaySetRevision == snapshot.Yes && !v.rec.CountOf(rollout.Aim{rollout.WritesRevision, revision}).IsLoop()
 }
 
 // mayTakeBack goes on in a loop, while the other rules decide between its writes. An eviction causes none of them, because
@@ -38,17 +32,17 @@ func (v *view) mayTakeBack(revision string) bool {
 	if v.maySetRevision(revision) {
 		return true
 	}
-	isDue := v.rec.countOf(aim{writesRevision, revision}).Wait(v.o.Now) == 0 && v.o.Intent.Kind != Evict
+	isDue := v.rec.CountOf(rollout.Aim{rollout.WritesRevision, revision}).Wait(v.o.Now) == 0 && v.o.Intent.Kind != Evict
 	targetIsHeld := v.withheld() || v.o.StandsStill() || v.o.Blocked()
-	return v.o.MaySetRevision == guard.Yes && isDue && (v.rec.Base != "" || targetIsHeld)
+	return v.o.MaySetRevision == snapshot.Yes && isDue && (v.rec.Base != "" || targetIsHeld)
 }
 
 // takingBackIsUndone lets the trigger send events during the back-off, which no change of an object ends.
 func (v *view) takingBackIsUndone() bool {
-	last := v.rec.lastWrite(writesRevision)
+	last := v.rec.LastWrite(rollout.WritesRevision)
 	isRepeated := last.Times > 1 && last.Value != v.target()
 	isProven := v.targetIsCurrent() && v.rec.Promotion == nil
-	return isRepeated && v.o.showsUndone(last.aim) && !isProven
+	return isRepeated && v.o.showsUndone(last.Aim) && !isProven
 }
 
 // promote makes the new revision the current one, for this pod. A later step deletes the pod, after it has seen that the
@@ -57,19 +51,19 @@ func (v *view) promote(index int) Decision {
 	d := v.setCurrentRevision(v.target(), index, v.o.Set.PodName(index)+" needs the new template, so Kubernetes now creates missing pods from it")
 	d.Write.Record.PromotedForNode = v.o.isStranded(index) && !v.taskFor(index).repairs()
 	if !v.o.Pod(index).Exists {
-		d.Write.Record.begin(&Step{Kind: StepDelete, Index: index, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now})
+		beginStep(&d.Write.Record, &rollout.Step{Kind: rollout.StepDelete, Index: index, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now})
 	}
 	return d
 }
 
 func (v *view) setCurrentRevision(revision string, index int, message string) Decision {
-	p := Promotion{From: revision, To: v.target(), Writes: v.promotionOfTarget().Writes}
+	p := rollout.Promotion{From: revision, To: v.target(), Writes: v.promotionOfTarget().Writes}
 	if revision == p.To {
 		p.From, p.Writes = v.o.Set.CurrentRevision, p.Writes+1
 	} else if v.o.Set.CurrentRevision == p.To {
 		p.Writes = max(p.Writes, 1)
 	}
-	d := v.step(StepSetCurrentRevision, ReasonCurrentRevisionSet, index, message)
+	d := v.step(rollout.StepSetCurrentRevision, rollout.ReasonCurrentRevisionSet, index, message)
 	d.Write.CurrentRevision, d.Write.Record.Promotion = revision, &p
 	return d
 }
@@ -82,7 +76,7 @@ func wrongRevision(v *view) (Decision, bool) {
 	if v.o.OnlyMetadata {
 		return v.readFirst(Members), v.takingBackIsUndone()
 	}
-	if v.o.Set.Strategy != guard.RollingUpdate || !v.revisionInDoubt() {
+	if v.o.Set.Strategy != snapshot.RollingUpdate || !v.revisionInDoubt() {
 		return Decision{}, false
 	}
 	if !v.o.Probed {
@@ -90,7 +84,7 @@ func wrongRevision(v *view) (Decision, bool) {
 	}
 	switch wanted := v.wantedRevision(); {
 	case wanted == current:
-	case v.o.MayDelete == guard.Unknown:
+	case v.o.MayDelete == snapshot.Unknown:
 		return v.readRights(noPod), true
 	case wanted == v.target() && v.mayPromote(), wanted != v.target() && v.mayTakeBack(wanted):
 		return v.withSameStatus(v.setCurrentRevision(wanted, noPod, "Kubernetes now creates missing pods from revision "+wanted)), true
@@ -98,11 +92,11 @@ func wrongRevision(v *view) (Decision, bool) {
 	return Decision{}, false
 }
 
-func minorOf(m guard.Member) string { return guard.ParseVersion(m.Version).MajorMinor() }
+func minorOf(m snapshot.Member) string { return snapshot.ParseVersion(m.Version).MajorMinor() }
 
 // noteOldVersion records which version of etcd the current revision has. Once all members run a higher one, it can no
 // longer join them.
-func (r *Record) noteOldVersion(o Observed) {
+func noteOldVersion(r *rollout.Record, o Observed) {
 	for i, pod := range o.Pods {
 		if m := o.Member(i); m.Reached && pod.Revision == o.Set.CurrentRevision && o.OutdatedAt(i) {
 			r.OldVersion = minorOf(m)
@@ -112,7 +106,7 @@ func (r *Record) noteOldVersion(o Observed) {
 
 // promotionIsOver says that it has been proved, or taken back for a template that is gone, or that Kubernetes or a person
 // has moved on to a third revision.
-func (v *view) promotionIsOver(p Promotion) bool {
+func (v *view) promotionIsOver(p rollout.Promotion) bool {
 	if v.o.Set.CurrentRevision == p.To {
 		return p.To == v.target() && v.proven()
 	}

@@ -2,6 +2,8 @@ package roll
 
 import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -13,20 +15,20 @@ func scaledToZero(v *view) (Decision, bool) {
 	if set.Replicas != 0 || set.StatusReplicas != 0 || !set.StatusCurrent() || v.rec.Asleep {
 		return Decision{}, false
 	}
-	d := v.step(StepNote, ReasonStatefulSetUnsupported, noPod, "the StatefulSet is scaled to 0; if its manifest sets the partition, "+
+	d := v.step(rollout.StepNote, rollout.ReasonStatefulSetUnsupported, noPod, "the StatefulSet is scaled to 0; if its manifest sets the partition, "+
 		"apply a new template before you raise the replicas, or the pods start with the old one")
-	if set.Strategy == guard.RollingUpdate && set.Partition != 0 {
-		d.Step, d.Write.Partition, d.Write.SetPartition = StepLock, 0, true
+	if set.Strategy == snapshot.RollingUpdate && set.Partition != 0 {
+		d.Step, d.Write.Partition, d.Write.SetPartition = rollout.StepLock, 0, true
 	}
 	r := &d.Write.Record
 	if r.Done {
-		d.Reason, d.Write.Status = ReasonConverged, v.o.Status
+		d.Reason, d.Write.Status = rollout.ReasonConverged, v.o.Status
 		d.Write.Status.Message = d.Message
 	} else {
-		*r = r.newRollout(v.o)
-		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, PhaseBlocked, []string{string(guard.StatefulSetSupported)}
+		*r = newRollout(*r, v.o)
+		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, rollout.PhaseBlocked, []string{string(guard.StatefulSetSupported)}
 	}
-	r.reset(sleep)
+	r.Reset(rollout.Sleep)
 	r.Asleep = true
 	return d, true
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -17,7 +19,7 @@ func waitsForAPerson(v *view) (Decision, bool) {
 		return v.halted(), true
 	case w == noWait:
 		return Decision{}, false
-	case v.rec.Promotion != nil && v.rec.Step.replaces():
+	case v.rec.Promotion != nil && v.rec.Step.Replaces():
 		// The current revision was changed for this step. Only its end decides which one missing pods get, so it finishes first.
 		return Decision{}, false
 	case v.needsMembersForVerdict():
@@ -33,7 +35,7 @@ func recordedWait(v *view) (Decision, bool) {
 	lasts := false
 	switch reason := v.o.restsFor(); {
 	case !v.o.OnlyMetadata, reason == "":
-	case reason.isSchedule():
+	case reason.IsSchedule():
 		// A window or the last member. If the trigger has meanwhile found a StatefulSet that comes first, the function must
 		// hear of that.
 		lasts = v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
@@ -69,11 +71,11 @@ func nextPodWaits(v *view) (Decision, bool) {
 // endWait removes a window or a hold that is over from the annotations, if they show one. It takes no step yet, because
 // the trigger must first see the change and say whose turn it is.
 func (v *view) endWait() (Decision, bool) {
-	isPending := v.o.Status.Phase == PhasePending
+	isPending := v.o.Status.Phase == rollout.PhasePending
 	if !isPending && v.rec.BlockedWhile == "" {
 		return Decision{}, false
 	}
-	d := v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time")
+	d := v.step(rollout.StepNote, rollout.ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time")
 	if isPending {
 		return d, true
 	}
@@ -88,7 +90,7 @@ func (v *view) blockBesideWait(w wait) Decision {
 	// An unready pod is reported even if its member serves.
 	strict := v.o.Snapshot
 	strict.Serving = nil
-	verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
+	verdict := guard.Judge(strict, snapshot.HealthOnly).For(guard.ForHealth)
 	verdict = append(verdict, v.templateObjections()...)
 	_, reason, why, _ := v.describe(w, v.next.pod)
 	if v.next.cause == upgradingRepair && w != forFlaw && v.mayRaiseVersion(v.next.pod) {
@@ -109,7 +111,7 @@ func (v *view) keepsItsBlock() bool {
 	switch {
 	case !v.o.Blocked(), v.o.blockedWhileWaiting(), v.o.storedVerdict() == verdictDue:
 		return false
-	case !v.o.OnlyMetadata && stored.blockedByTemplate() != (len(v.templateObjections()) > 0):
+	case !v.o.OnlyMetadata && blockedByTemplate(*stored) != (len(v.templateObjections()) > 0):
 		// An objection to the template has come or gone.
 		return false
 	case len(stored.BlockedBy) == 0:
@@ -136,38 +138,38 @@ func (v *view) jobsWaitForThePod() bool {
 
 // describe says how the status shows a wait. Pending is a phase of its own, because tools count Rolling as a running
 // rollout, and take Blocked for a fault and Paused for the act of a person.
-func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, until time.Time) {
+func (v *view) describe(w wait, index int) (_ rollout.Phase, _ rollout.Reason, message string, until time.Time) {
 	name, hold := v.o.Set.PodName(index), v.rec.Hold
 	switch w {
 	case forHalt, forFailure:
-		return PhaseHalted, v.o.Status.Reason, "the rollout is halted; change the template, or run: " + v.pluginCommand("resume"), until
+		return rollout.PhaseHalted, v.o.Status.Reason, "the rollout is halted; change the template, or run: " + v.pluginCommand("resume"), until
 	case forPause:
-		return PhasePaused, ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: " + v.pluginCommand("resume"), until
+		return rollout.PhasePaused, rollout.ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: " + v.pluginCommand("resume"), until
 	case forApproval:
-		return PhasePaused, ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision", until
+		return rollout.PhasePaused, rollout.ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision", until
 	case forFlaw:
-		return PhaseBlocked, ReasonGatesFailed, name + " is not repaired, because " + v.flawFor(index) + v.rehearsalWords(), until
+		return rollout.PhaseBlocked, rollout.ReasonGatesFailed, name + " is not repaired, because " + v.flawFor(index) + v.rehearsalWords(), until
 	case forJobs:
 		if v.o.isStranded(index) && v.rehearsalWords() != "" {
-			return PhaseBlocked, ReasonRehearsalFailed, name + " gets the new template when its rehearsal passes" + v.rehearsalWords(), until
+			return rollout.PhaseBlocked, rollout.ReasonRehearsalFailed, name + " gets the new template when its rehearsal passes" + v.rehearsalWords(), until
 		}
-		return PhaseBlocked, ReasonNotReady, "rehearsals and hooks wait until " + name + " is up", until
+		return rollout.PhaseBlocked, rollout.ReasonNotReady, "rehearsals and hooks wait until " + name + " is up", until
 	case forWave:
-		if namespace, isLost := hold.lostNamespace(); isLost {
-			return PhasePending, ReasonWaitingForNamespace, fmt.Sprintf("etcdroll may not read namespace %s, where a lower wave may be "+
+		if namespace, isLost := lostNamespace(hold); isLost {
+			return rollout.PhasePending, rollout.ReasonWaitingForNamespace, fmt.Sprintf("etcdroll may not read namespace %s, where a lower wave may be "+
 				"unfinished; restore %[1]s and etcdroll's permissions in it, or remove it from etcdroll's namespaces", namespace), until
 		}
-		return PhasePending, ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
+		return rollout.PhasePending, rollout.ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
 	case forLimit:
-		return PhasePending, ReasonWaitingForTurn, fmt.Sprintf("%s comes first, because --max-rolling is %d", hold.WaitsFor, hold.MaxRolling), until
+		return rollout.PhasePending, rollout.ReasonWaitingForTurn, fmt.Sprintf("%s comes first, because --max-rolling is %d", hold.WaitsFor, hold.MaxRolling), until
 	case forWindow:
-		return PhasePending, ReasonWaitingForWindow, name + " is next; the next window opens " + OpeningText(v.o.Schedule.Opens), v.o.Schedule.Opens
+		return rollout.PhasePending, rollout.ReasonWaitingForWindow, name + " is next; the next window opens " + OpeningText(v.o.Schedule.Opens), v.o.Schedule.Opens
 	}
 	message = name + " is the last member, and waits for approval; to approve, run: "
 	if _, until = v.lastMemberHeld(index); !until.IsZero() {
 		message = name + " is the last member, and waits until " + OpeningText(until.UTC()) + "; to continue earlier, run: "
 	}
-	return PhasePending, ReasonLastMemberHeld, message + v.pluginCommand("approve"), until
+	return rollout.PhasePending, rollout.ReasonLastMemberHeld, message + v.pluginCommand("approve"), until
 }
 
 // standStill notes the wait on the StatefulSet, once. No event follows until something changes or its time is over.
@@ -180,7 +182,7 @@ func (v *view) standStill(w wait, index int) Decision {
 		}
 	}
 	if v.showsWait(d.Write) {
-		d.Write, d.Step = nil, NoStep
+		d.Write, d.Step = nil, rollout.NoStep
 	}
 	return d
 }
@@ -197,10 +199,10 @@ func (v *view) noteWait(w wait, index int) Decision {
 	if v.wokeOnOldTemplate() {
 		message += "; " + wokeOnOldTemplate
 	}
-	d := v.step(StepNote, reason, index, message)
+	d := v.step(rollout.StepNote, reason, index, message)
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
 	r := &d.Write.Record
-	r.beginReport()
+	beginReport(r)
 	r.WaitsUntil, r.About = until.UTC(), nil
 	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
 	return d

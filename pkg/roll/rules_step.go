@@ -6,19 +6,21 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // changingTemplate halts when the template changes faster than it can be rolled out. Probably two tools overwrite
 // each other's template, and each change would cost another restart of a member.
 func changingTemplate(v *view) (Decision, bool) {
-	if v.rec.keepsChanging(v.o.Limits) {
-		return v.halt(ReasonRevisionFlapping, noPod, fmt.Sprintf("there were %d templates within an hour, and none was rolled out completely", len(v.rec.RecentRevisions))), true
+	if keepsChanging(v.rec, v.o.Limits) {
+		return v.halt(rollout.ReasonRevisionFlapping, noPod, fmt.Sprintf("there were %d templates within an hour, and none was rolled out completely", len(v.rec.RecentRevisions))), true
 	}
 	return Decision{}, false
 }
 
-func (r Record) keepsChanging(l guard.Limits) bool {
+func keepsChanging(r rollout.Record, l snapshot.Limits) bool {
 	return len(r.RecentRevisions) > l.RevisionsPerHour
 }
 
@@ -34,24 +36,24 @@ func nothingOutdated(v *view) (Decision, bool) {
 	if v.next.pod != noPod {
 		return Decision{}, false
 	}
-	verdict := v.judge(guard.HealthOnly).For(guard.ForHealth)
-	changedLately := func(p guard.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
+	verdict := v.judge(snapshot.HealthOnly).For(guard.ForHealth)
+	changedLately := func(p snapshot.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
 	switch {
 	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.o.membersWereExchanged():
-		return v.wait(ReasonForming, noPod, inASecond, inWords(verdict)), true
-	case v.gateReason(verdict) == ReasonNeverBootstrapped:
-		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
+		return v.wait(rollout.ReasonForming, noPod, inASecond, inWords(verdict)), true
+	case v.gateReason(verdict) == rollout.ReasonNeverBootstrapped:
+		return v.blockWithWayOut(rollout.ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
 	case v.o.isBlind():
-		return v.blockWithWayOut(ReasonNoMemberAnswers, verdict, v.whyBlind()), true
+		return v.blockWithWayOut(rollout.ReasonNoMemberAnswers, verdict, v.whyBlind()), true
 	}
-	return v.blockWithWayOut(ReasonForming, verdict, inWords(verdict)), true
+	return v.blockWithWayOut(rollout.ReasonForming, verdict, inWords(verdict)), true
 }
 
 // cannotStart says that the pod will not start by waiting. In a new cluster, members exit because their peers have no DNS
 // names yet, and pods wait for their volumes. These problems count only after HealthTimeout.
-func (v *view) cannotStart(pod guard.Pod) bool {
-	normalAtFirst := pod.Trouble == guard.CrashLoop || pod.Trouble == guard.Unschedulable
-	return pod.Trouble != guard.NoTrouble && (v.o.HasFormed() || !normalAtFirst || v.since(pod.Created) >= v.o.Limits.HealthTimeout)
+func (v *view) cannotStart(pod snapshot.Pod) bool {
+	normalAtFirst := pod.Trouble == snapshot.CrashLoop || pod.Trouble == snapshot.Unschedulable
+	return pod.Trouble != snapshot.NoTrouble && (v.o.HasFormed() || !normalAtFirst || v.since(pod.Created) >= v.o.Limits.HealthTimeout)
 }
 
 // failedGates reports the gates that block the step. If only the cool-down is not over
@@ -70,14 +72,14 @@ func failedGates(v *view) (Decision, bool) {
 		return v.blockWithWayOut(v.gateReason(verdict), verdict, explain(verdict)), true
 	}
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
-		return v.wait(ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
+		return v.wait(rollout.ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
 	}
 	if v.trialRefuses() { // the status keeps the refusal
 		return v.blockRehearsal(v.rehearsalFor(next), v.rec.Jobs.Rehearsal.Failure), true
 	}
 	// No setting explains the wait for clients and peers, so the status says it once.
-	d := v.waitVisibly(ReasonReconnecting, next, v.waitingTime(inASecond), verdict.Get(guard.OthersReachable).Measured)
-	d.Verdict, d.Write.Record.About = verdict, v.about(ReasonReconnecting, next, verdict)
+	d := v.waitVisibly(rollout.ReasonReconnecting, next, v.waitingTime(inASecond), verdict.Get(guard.OthersReachable).Measured)
+	d.Verdict, d.Write.Record.About = verdict, v.about(rollout.ReasonReconnecting, next, verdict)
 	return v.unlessReported(d), true
 }
 
@@ -90,9 +92,9 @@ func forbiddenDeletion(v *view) (Decision, bool) {
 	case ruling.Answer == deletion.Safe:
 		return Decision{}, false
 	case v.o.keepsClaim(v.next.pod):
-		return v.block(ReasonClaimsUnreadable, v.next.pod, nil, ruling.Why), true
+		return v.block(rollout.ReasonClaimsUnreadable, v.next.pod, nil, ruling.Why), true
 	}
-	return v.block(ReasonClaimDeleted, v.next.pod, nil, ruling.Why+"; for the way out, run: "+v.pluginCommand("status")), true
+	return v.block(rollout.ReasonClaimDeleted, v.next.pod, nil, ruling.Why+"; for the way out, run: "+v.pluginCommand("status")), true
 }
 
 // moveLeaderFirst moves the leadership to another member before the leader's pod is
@@ -111,36 +113,36 @@ func (v *view) waitAfterMove() (Decision, bool) {
 	if v.rec.MovedAt.IsZero() || left <= 0 {
 		return Decision{}, false
 	}
-	return v.wait(ReasonMovingLeader, v.next.pod, v.waitingTime(left), fmt.Sprintf("waiting %s after moving the leader, so that clients can reconnect", cooldown)), true
+	return v.wait(rollout.ReasonMovingLeader, v.next.pod, v.waitingTime(left), fmt.Sprintf("waiting %s after moving the leader, so that clients can reconnect", cooldown)), true
 }
 
 // gateReason finds the reason to report when gates fail. One fault can make many gates fail, so
 // the first case that applies is the likely cause of the others.
-func (v *view) gateReason(verdict guard.Verdict) Reason {
+func (v *view) gateReason(verdict guard.Verdict) rollout.Reason {
 	answering := v.o.podsWhere(func(i int) bool { return v.o.Member(i).Reached })
 	namesAnotherLeader := func(i int) bool { return v.o.Member(i).Leader != v.o.Member(answering[0]).Leader }
-	neverStarted := func(p guard.Peer) bool { return p.Name == "" } // a member gets its name when it starts
+	neverStarted := func(p snapshot.Peer) bool { return p.Name == "" } // a member gets its name when it starts
 	// After a scale-up that has added no member, etcd has its quorum with a minority of the pods.
 	allListedAnswer := len(answering) > 0 && len(answering) == len(v.o.Member(v.o.LeaderIndex()).Peers)
 	// One linearizable read proves the quorum, even if the function misses the members of the other Ready pods.
 	onlyMissesThem := v.o.hasQuorum() && v.o.anyPod(v.o.readyButUnreachable)
 	switch {
 	case v.onlyBusyMembersFail():
-		return ReasonMemberBusy
+		return rollout.ReasonMemberBusy
 	case len(answering) == 0 && v.o.anyPod(v.o.readyButUnreachable):
-		return ReasonNoMemberAnswers
+		return rollout.ReasonNoMemberAnswers
 	case len(answering) == 0 && !v.o.HasFormed():
-		return ReasonNeverBootstrapped
+		return rollout.ReasonNeverBootstrapped
 	case len(answering) < quorum.OfPods(v.o.Set.Replicas) && !allListedAnswer && !onlyMissesThem:
-		return ReasonNoQuorum
+		return rollout.ReasonNoQuorum
 	case slices.ContainsFunc(answering, namesAnotherLeader):
-		return ReasonMembersDisagree
+		return rollout.ReasonMembersDisagree
 	case v.o.anyPod(v.o.readyButUnreachable):
-		return ReasonMemberUnreachable
+		return rollout.ReasonMemberUnreachable
 	case v.o.anyPod(func(i int) bool { return slices.ContainsFunc(v.o.Member(i).Peers, neverStarted) }):
-		return ReasonMemberNeverStarted
+		return rollout.ReasonMemberNeverStarted
 	case v.rec.Mismatch.Confirmed && len(verdict.Only(guard.RevisionsConsistent).Objections()) > 0:
-		return ReasonDataMismatch
+		return rollout.ReasonDataMismatch
 	}
-	return ReasonGatesFailed
+	return rollout.ReasonGatesFailed
 }

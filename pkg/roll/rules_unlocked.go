@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -16,15 +18,15 @@ func unlockedStatefulSet(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	step := v.rec.Step
-	if !step.loweredPartition() || step.PartitionChanged { // another tool or a person has set the present partition
+	if !step.LoweredPartition() || step.PartitionChanged { // another tool or a person has set the present partition
 		return v.foundUnlocked(), true
 	}
 	pod := v.o.Pod(step.Index)
 	switch {
 	case pod.Missing():
 		return v.beingReplaced(*step), true
-	case !step.isOldPod(pod):
-		return v.lock(ReasonRelocked, step.Index, v.o.Set.PodName(step.Index)+" has its new pod; the StatefulSet is locked again"), true
+	case !step.IsOldPod(pod):
+		return v.lock(rollout.ReasonRelocked, step.Index, v.o.Set.PodName(step.Index)+" has its new pod; the StatefulSet is locked again"), true
 	}
 	return v.notYetReplaced(*step), true
 }
@@ -50,7 +52,7 @@ func (v *view) anotherPodAtRisk() bool {
 	if set.Replicas > set.PodCount() {
 		return true // the pods above MaxReplicas were not read, so they may be outdated
 	}
-	oneByOne := set.Management == guard.OrderedReady && set.MaxUnavailable == 1 // Kubernetes waits for the missing pod
+	oneByOne := set.Management == snapshot.OrderedReady && set.MaxUnavailable == 1 // Kubernetes waits for the missing pod
 	replaceable := func(i int) bool { return v.o.OutdatedAt(i) && !v.o.Pod(i).Missing() }
 	return !oneByOne && v.anyUnlocked(replaceable)
 }
@@ -65,28 +67,22 @@ func (v *view) foundUnlocked() Decision {
 		if v.rec.OutgrewLock(v.o.Set) {
 			message = fmt.Sprintf("the StatefulSet is scaled up to %d, and the lock now covers its new pods", v.o.Set.Replicas)
 		}
-		return v.lock(ReasonFoundUnlocked, noPod, message)
+		return v.lock(rollout.ReasonFoundUnlocked, noPod, message)
 	}
 	step := v.rec.Step
-	if !step.is(StepAwaitMissingPod) {
-		d := v.step(StepNote, ReasonFoundUnlocked, noPod, "the StatefulSet is unlocked while a pod is missing; etcdroll locks it when the pod exists")
-		d.Write.Record.Step = &Step{Kind: StepAwaitMissingPod, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
+	if !step.Is(rollout.StepAwaitMissingPod) {
+		d := v.step(rollout.StepNote, rollout.ReasonFoundUnlocked, noPod, "the StatefulSet is unlocked while a pod is missing; etcdroll locks it when the pod exists")
+		d.Write.Record.Step = &rollout.Step{Kind: rollout.StepAwaitMissingPod, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
 		return v.keepStatus(d)
 	}
-	switch next := slices.IndexFunc(v.o.Pods, guard.Pod.Missing); {
+	switch next := slices.IndexFunc(v.o.Pods, snapshot.Pod.Missing); {
 	case !v.late(*step):
-		return v.wait(ReasonPodMissing, noPod, inASecond, "waiting for the missing pod before locking")
+		return v.wait(rollout.ReasonPodMissing, noPod, inASecond, "waiting for the missing pod before locking")
 	case v.rec.Woke && len(v.o.Outdated()) == 0 && (v.o.heldBack(next) || v.since(v.o.Pod(next-1).ReadyChanged) < v.o.Limits.ReadyTimeout):
 		// A restore can take long, and a lock would start the remaining pods on the template from before it.
-		return v.block(ReasonForming, next-1, nil, "Kubernetes creates "+v.o.Set.PodName(next)+" when the pods below it are Ready")
+		return v.block(rollout.ReasonForming, next-1, nil, "Kubernetes creates "+v.o.Set.PodName(next)+" when the pods below it are Ready")
 	}
 	return v.haltNotCreated(noPod, "the StatefulSet was found unlocked, and its missing pod was not created again")
-}
-
-// OutgrewLock says that the partition is below the replicas only because these were raised, so no member was exposed.
-func (r Record) OutgrewLock(set guard.Set) bool {
-	wakes := (r.Asleep || r.Woke) && len(r.Members) == 0
-	return wakes || r.ScaledFrom > 0 && set.Partition >= r.ScaledFrom
 }
 
 // keepStatus is for a decision that only locks. Tools and people must still see a halt, a pause, or the end of the rollout.
@@ -99,15 +95,15 @@ func (v *view) keepStatus(d Decision) Decision {
 
 // beingReplaced waits for the new pod. If Kubernetes could replace a second pod meanwhile,
 // it locks the StatefulSet instead.
-func (v *view) beingReplaced(step Step) Decision {
+func (v *view) beingReplaced(step rollout.Step) Decision {
 	if v.anotherPodAtRisk() || v.o.behindARepair(step.Index) {
-		return v.lock(ReasonRelocked, step.Index, "Kubernetes could replace another pod too, or waits for a broken one, so the StatefulSet is locked")
+		return v.lock(rollout.ReasonRelocked, step.Index, "Kubernetes could replace another pod too, or waits for a broken one, so the StatefulSet is locked")
 	}
 	return v.awaitCreation(step)
 }
 
 // waitUntilLate writes the record of a new rollout first, because ReadyDeadline counts from its beginning.
-func (v *view) waitUntilLate(r Reason, index int, after time.Duration, message string) Decision {
+func (v *view) waitUntilLate(r rollout.Reason, index int, after time.Duration, message string) Decision {
 	if v.rec.Target != v.o.Record.Target {
 		return v.waitVisibly(r, index, after, message)
 	}
@@ -115,7 +111,7 @@ func (v *view) waitUntilLate(r Reason, index int, after time.Duration, message s
 }
 
 // waitForPod waits for a missing or terminating pod, and halts after the deadline.
-func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
+func (v *view) waitForPod(step rollout.Step, checkAgainAfter time.Duration) Decision {
 	name, pod := v.o.Set.PodName(step.Index), v.o.Pod(step.Index)
 	switch {
 	case !pod.Exists && !v.o.Probed && v.o.heldBack(step.Index) && slices.ContainsFunc(v.o.Pods, runsUnready):
@@ -123,11 +119,11 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !pod.Exists && v.heldBackByAlarm(step.Index) && !(v.late(step) && v.o.Set.Unlocked()):
 		return v.reportHeldBack(step.Index)
 	case !pod.Exists && v.heldBackByAlarm(step.Index):
-		return v.lock(ReasonRelocked, step.Index, name+" is not created while etcd is out of space, so the StatefulSet is locked")
+		return v.lock(rollout.ReasonRelocked, step.Index, name+" is not created while etcd is out of space, so the StatefulSet is locked")
 	case !v.late(step):
-		return v.waitUntilLate(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
+		return v.waitUntilLate(rollout.ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
-		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q, %s after its grace period (finalizers that hold it: %s)",
+		d := v.halt(rollout.ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q, %s after its grace period (finalizers that hold it: %s)",
 			name, pod.Node, v.o.Limits.ReadyTimeout, cmp.Or(pod.HeldBy, "none")))
 		d.Write.Record.PassingHalt = true
 		return d
@@ -141,14 +137,14 @@ func (v *view) haltNotCreated(index int, message string) Decision {
 		return v.readFirst(WhyNotCreated)
 	}
 	set := v.o.Set
-	return v.halt(ReasonPodNotRecreated, index, fmt.Sprintf("%s; %s; to see more, run: kubectl -n %s describe statefulset %s", message, v.o.WhyNotCreated, set.Namespace, set.Name))
+	return v.halt(rollout.ReasonPodNotRecreated, index, fmt.Sprintf("%s; %s; to see more, run: kubectl -n %s describe statefulset %s", message, v.o.WhyNotCreated, set.Namespace, set.Name))
 }
 
 // notYetReplaced waits until Kubernetes replaces the old pod. This may happen at any time,
 // so it must still be safe: all gates are evaluated again, and if one fails, etcdroll locks
 // the StatefulSet. But a gate can also fail because Kubernetes is already replacing the pod. So the
 // caller reads the pod again right before it locks; see Decision.LocksBeforeReplacement.
-func (v *view) notYetReplaced(step Step) Decision {
+func (v *view) notYetReplaced(step rollout.Step) Decision {
 	name := v.o.Set.PodName(step.Index)
 	alsoReplaceable := func(i int) bool { return i != step.Index && (v.o.OutdatedAt(i) || v.o.Pod(i).Missing()) }
 	switch {
@@ -161,13 +157,13 @@ func (v *view) notYetReplaced(step Step) Decision {
 	case !v.o.Probed:
 		return v.readFirst(Members)
 	}
-	verdict, d := v.judgeAgain(step), v.wait(ReasonReplacing, step.Index, soon, "waiting for Kubernetes to replace "+name)
+	verdict, d := v.judgeAgain(step), v.wait(rollout.ReasonReplacing, step.Index, soon, "waiting for Kubernetes to replace "+name)
 	switch {
 	case !verdict.Allows():
 		return v.lockUnreplaced(step, "a gate failed before "+name+" was replaced: "+explain(verdict))
 	case v.needsLeaderMove(step.Index) && !v.alreadyInterrupted(step.Index):
 		return v.lockUnreplaced(step, name+" became the leader before it was replaced")
-	case step.Kind == StepRecover && v.since(step.Started) >= soon:
+	case step.Kind == rollout.StepRecover && v.since(step.Started) >= soon:
 		// The function that announced the delete may have died. The call names the UID of the old pod, so it is safe to repeat.
 		d.Message, d.Effect = "deleting the broken pod again", Effect{Kind: DeletePod, Index: step.Index, PodUID: step.PodUID}
 	}
@@ -175,38 +171,38 @@ func (v *view) notYetReplaced(step Step) Decision {
 }
 
 // windowOver says that Kubernetes has had enough time to replace the pod.
-func (v *view) windowOver(step Step) bool {
+func (v *view) windowOver(step rollout.Step) bool {
 	return v.since(step.Started) >= v.o.Limits.ReplaceWindow
 }
 
 // specChangedSince says that the spec of the StatefulSet has changed since the step began.
 // The revision alone does not show this in time, because the generation changes first.
-func (v *view) specChangedSince(step Step) bool {
+func (v *view) specChangedSince(step rollout.Step) bool {
 	return step.Target != v.target() || v.o.Set.Generation != v.o.Record.Generation
 }
 
 // judgeAgain checks whether it is still safe that Kubernetes replaces this pod. If not, etcdroll can still lock
 // the StatefulSet. The gate StatusCurrent is left out, because the write that lowered the partition has made the
 // status outdated.
-func (v *view) judgeAgain(step Step) guard.Verdict {
+func (v *view) judgeAgain(step rollout.Step) guard.Verdict {
 	if v.rec.Eviction != nil {
 		return v.judgeEviction(step.Index).Without(guard.StatusCurrent)
 	}
 	// A broken pod that is Ready is replaced by Kubernetes, like a healthy one.
-	broken := step.Kind == StepRecover || v.o.Pod(step.Index).Ready && v.o.state(step.Index) == podBroken
-	return v.judge(guard.Plan{Pod: step.Index, PodBroken: broken}).Without(guard.StatusCurrent)
+	broken := step.Kind == rollout.StepRecover || v.o.Pod(step.Index).Ready && v.o.state(step.Index) == podBroken
+	return v.judge(snapshot.Plan{Pod: step.Index, PodBroken: broken}).Without(guard.StatusCurrent)
 }
 
 // lockUnreplaced locks the StatefulSet before Kubernetes has replaced the pod. The attempt
 // to replace it counts only if Kubernetes took too long. Other causes, such as a gate that no
 // longer passes, are not the pod's fault.
-func (v *view) lockUnreplaced(step Step, why string) Decision {
-	d := v.lock(ReasonNotReplaced, step.Index, why)
+func (v *view) lockUnreplaced(step rollout.Step, why string) Decision {
+	d := v.lock(rollout.ReasonNotReplaced, step.Index, why)
 	r := &d.Write.Record
 	r.Step = nil
 	if !v.windowOver(step) && r.Attempts[step.Index] > 0 {
 		r.Attempts[step.Index]--
-		r.forgetWrites(replacesPod)
+		r.ForgetWrites(rollout.ReplacesPod)
 	}
 	return d
 }

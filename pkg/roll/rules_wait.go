@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -16,12 +18,12 @@ func alreadyConverged(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	// etcdroll has locked the StatefulSet again since, or an earlier version has adopted it.
-	if v.o.OwnsPartitionField && !v.rec.countOf(v.o.ownersAim()).IsLoop() {
-		d := v.step(StepGiveUpPartitionOwnership, ReasonPartitionHandedBack, noPod, "etcdroll no longer owns the field partition, so that other tools can apply it without a conflict")
+	if v.o.OwnsPartitionField && !v.rec.CountOf(v.o.ownersAim()).IsLoop() {
+		d := v.step(rollout.StepGiveUpPartitionOwnership, rollout.ReasonPartitionHandedBack, noPod, "etcdroll no longer owns the field partition, so that other tools can apply it without a conflict")
 		d.Write.Status, d.Write.GiveUpPartitionOwnership = v.o.Status, true
 		return d, true
 	}
-	return v.done(ReasonConverged, "converged and locked"), true
+	return v.done(rollout.ReasonConverged, "converged and locked"), true
 }
 
 // converging marks the rollout as finished when every pod runs the new revision, is
@@ -36,7 +38,7 @@ func converging(v *view) (Decision, bool) {
 	}
 	d := v.markConverged()
 	if !v.o.RecreatesWithNewTemplate() {
-		d = v.wait(ReasonRevisionNotCurrent, noPod, soon, "all pods run the new revision, but Kubernetes has not finished its update yet")
+		d = v.wait(rollout.ReasonRevisionNotCurrent, noPod, soon, "all pods run the new revision, but Kubernetes has not finished its update yet")
 	} else if problem := v.o.ConfigProblem; problem != nil {
 		d = v.block(problem.Reason, noPod, nil, problem.Message) // a mistake in the user's configuration is no success
 	}
@@ -46,19 +48,19 @@ func converging(v *view) (Decision, bool) {
 // onceSettled gives the decision if the cluster is healthy and the cool-down is over. It waits even in a halt, because no
 // event arrives at the end of the cool-down. A later rule reports a cluster that is not healthy.
 func (v *view) onceSettled(index int, d Decision) (Decision, bool) {
-	verdict := v.judge(guard.HealthOnly)
+	verdict := v.judge(snapshot.HealthOnly)
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
-		d = v.wait(ReasonCoolingDown, index, v.cooldownLeft(), cooldown.Measured)
+		d = v.wait(rollout.ReasonCoolingDown, index, v.cooldownLeft(), cooldown.Measured)
 	}
 	return d, verdict.For(guard.ForHealth).Allows() && (len(v.o.Serving) == 0 || !v.o.OutOfSpace())
 }
 
 // markConverged writes on the StatefulSet that the rollout is finished, and adds it to the history.
 func (v *view) markConverged() Decision {
-	d := v.step(StepConverge, ReasonConverged, noPod, "every pod matches the template and is healthy; the StatefulSet is locked")
+	d := v.step(rollout.StepConverge, rollout.ReasonConverged, noPod, "every pod matches the template and is healthy; the StatefulSet is locked")
 	d.Outcome = Converged
 	r := &d.Write.Record
-	r.rememberMembers(v.o.Snapshot)
+	rememberMembers(r, v.o.Snapshot)
 	for i, times := range r.Pods {
 		if times.Finished.IsZero() { // its step was halted, and a person repaired the pod
 			times.Finished = v.o.Now
@@ -70,20 +72,20 @@ func (v *view) markConverged() Decision {
 	somethingHappened := len(r.Pods)+len(r.Stops)+len(r.Replaced) > 0 || len(r.Unguarded) > 0 && !r.Done // not if only the annotation etcdroll.dev/release has changed
 	if !alreadyInHistory || somethingHappened {
 		summary := r.Summary()
-		summary.Ended, summary.QuorumOn = v.o.Now, r.gatheredOn(v.o)
+		summary.Ended, summary.QuorumOn = v.o.Now, gatheredOn(*r, v.o)
 		summary.Steps++ // this one
-		r.addToHistory(summary)
+		r.AddToHistory(summary)
 	}
 	if r.Base != "" && r.Base != r.Target {
 		r.BeforeBase = r.Base
 	}
-	r.reset(convergence)
+	r.Reset(rollout.Convergence)
 	r.Done, r.EverConverged = true, true
 	// After a record that only a drain has begun, that drain may still be trying to move the leader.
-	if v.o.Status.Phase != PhaseConverged {
-		r.forgetWrites(movesLeader)
+	if v.o.Status.Phase != rollout.PhaseConverged {
+		r.ForgetWrites(rollout.MovesLeader)
 	}
-	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
+	d.Write.Status = rollout.Status{Phase: rollout.PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d
 }
@@ -94,65 +96,65 @@ func (v *view) markConverged() Decision {
 func movingLeader(v *view) (Decision, bool) {
 	step := v.rec.Step
 	switch {
-	case !step.is(StepMove) || v.since(step.Started) >= v.o.Limits.CallWindow:
+	case !step.Is(rollout.StepMove) || v.since(step.Started) >= v.o.Limits.CallWindow:
 		return Decision{}, false
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	}
-	return v.wait(ReasonMovingLeader, step.Index, soon, fmt.Sprintf("leadership is moving to %s", v.o.Set.PodName(step.ToIndex))), true
+	return v.wait(rollout.ReasonMovingLeader, step.Index, soon, fmt.Sprintf("leadership is moving to %s", v.o.Set.PodName(step.ToIndex))), true
 }
 
 // replacedPod waits until the new pod is Ready, all members are healthy, and the cool-down is
 // over. After a deadline the rollout halts.
 func replacedPod(v *view) (Decision, bool) {
 	step := v.rec.Step
-	if !step.replaces() {
+	if !step.Replaces() {
 		return Decision{}, false
 	}
 	pod, name := v.o.Pod(step.Index), v.o.Set.PodName(step.Index)
 	switch {
 	case pod.Missing():
 		return v.waitForPod(*step, inASecond), true
-	case step.isOldPod(pod):
-		return v.wait(ReasonPodMissing, step.Index, soon, name+" is stopping"), true
-	case step.onlyOldTemplateAdmitted(v.o):
+	case step.IsOldPod(pod):
+		return v.wait(rollout.ReasonPodMissing, step.Index, soon, name+" is stopping"), true
+	case onlyOldTemplateAdmitted(*step, v.o):
 		return v.haltNotCreated(step.Index, name+" was not created from the new template, and is back on the old one"), true
 	case !v.o.Probed && !isDown(pod):
 		return v.readFirst(Members), true
 	case v.o.Set.Outdated(pod):
-		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
+		return v.wait(rollout.ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
 	case v.o.Probed && v.o.anyPod(v.o.isBusy):
 		return v.awaitBusyMembers(*step), true
 	case !v.o.Up(step.Index):
 		return v.notReady(*step, pod), true
 	case v.o.isBlind() && v.since(pod.UpSince()) >= v.o.Limits.HealthTimeout:
 		// A halt would blame a member. The step goes on when the members answer, and a problem then counts from its next sight.
-		d := v.report(ReasonNoMemberAnswers, noPod, nil, v.whyBlind())
+		d := v.report(rollout.ReasonNoMemberAnswers, noPod, nil, v.whyBlind())
 		d.Write.Record.Step.ProblemAt = time.Time{}
 		return v.unlessReported(d), true
 	}
-	verdict := v.withoutStaleAlarm(v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...)))
+	verdict := v.withoutStaleAlarm(v.judge(snapshot.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...)))
 	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
 	cooldown := verdict.Get(guard.ReadyLongEnough).Measured
-	if step.ProblemAt.IsZero() && v.o.Status.Reason != ReasonMemberBusy && v.o.Status.Reason != ReasonNoMemberAnswers {
+	if step.ProblemAt.IsZero() && v.o.Status.Reason != rollout.ReasonMemberBusy && v.o.Status.Reason != rollout.ReasonNoMemberAnswers {
 		if d, starts := v.rehearseAhead(); starts {
 			return d, true
 		}
-		return v.wait(ReasonCoolingDown, step.Index, v.cooldownLeft(), cooldown), true
+		return v.wait(rollout.ReasonCoolingDown, step.Index, v.cooldownLeft(), cooldown), true
 	}
 	// Otherwise the next problem would seem to last since the earlier one, and halt the rollout at once.
-	d := v.waitVisibly(ReasonCoolingDown, step.Index, v.cooldownLeft(), "all members are healthy again: "+cooldown)
+	d := v.waitVisibly(rollout.ReasonCoolingDown, step.Index, v.cooldownLeft(), "all members are healthy again: "+cooldown)
 	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = time.Time{}, 0
 	return d, true
 }
 
 // hidesCooldown says that the status still shows what came before the cool-down of a step.
 func (v *view) hidesCooldown(d Decision) bool {
-	coolsDown := d.Outcome == Waiting && d.Reason == ReasonCoolingDown && v.rec.Step.replaces()
-	showsSomethingElse := v.o.Status.Phase == PhaseRolling && v.o.Status.Reason != ReasonCoolingDown
-	return coolsDown && showsSomethingElse && !v.rec.Jobs.underWay()
+	coolsDown := d.Outcome == Waiting && d.Reason == rollout.ReasonCoolingDown && v.rec.Step.Replaces()
+	showsSomethingElse := v.o.Status.Phase == rollout.PhaseRolling && v.o.Status.Reason != rollout.ReasonCoolingDown
+	return coolsDown && showsSomethingElse && !v.rec.Jobs.UnderWay()
 }
 
 // cooldownText says "at least", because an unproven liveness probe or a restart lengthens the wait.
@@ -162,21 +164,21 @@ func (v *view) cooldownText() string {
 }
 
 // notReady waits for a new pod that is starting, and halts after ReadyTimeout.
-func (v *view) notReady(step Step, pod guard.Pod) Decision {
+func (v *view) notReady(step rollout.Step, pod snapshot.Pod) Decision {
 	name := v.o.Set.PodName(step.Index)
 	if !v.late(step) {
-		return v.waitUntilLate(ReasonNotReady, step.Index, inASecond, name+" is starting: "+cmp.Or(pod.Detail, "not Ready yet"))
+		return v.waitUntilLate(rollout.ReasonNotReady, step.Index, inASecond, name+" is starting: "+cmp.Or(pod.Detail, "not Ready yet"))
 	}
-	reason := ReasonNotReady
+	reason := rollout.ReasonNotReady
 	switch pod.Trouble {
-	case guard.Unschedulable:
-		reason = ReasonUnschedulable
-	case guard.CrashLoop, guard.ImageTrouble, guard.ConfigTrouble:
-		reason = ReasonPodBroken
+	case snapshot.Unschedulable:
+		reason = rollout.ReasonUnschedulable
+	case snapshot.CrashLoop, snapshot.ImageTrouble, snapshot.ConfigTrouble:
+		reason = rollout.ReasonPodBroken
 	}
 	d := v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its creation: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
 	betweenCrashes := !pod.FirstRun && pod.Started.After(pod.Created)
-	d.Write.Record.PassingHalt = pod.Trouble != guard.CrashLoop && pod.Trouble != guard.ConfigTrouble && !betweenCrashes
+	d.Write.Record.PassingHalt = pod.Trouble != snapshot.CrashLoop && pod.Trouble != snapshot.ConfigTrouble && !betweenCrashes
 	return d
 }
 
@@ -191,9 +193,9 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 //   - A difference between the revisions of two members halts it only once it is confirmed.
 //
 // The step records when a problem was first seen, and how far the slowest member was.
-func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
+func (v *view) unhealthy(step rollout.Step, health guard.Verdict) Decision {
 	problem := explain(health)
-	wait := v.wait(ReasonNotHealthy, step.Index, inASecond, problem)
+	wait := v.wait(rollout.ReasonNotHealthy, step.Index, inASecond, problem)
 	mayDiffer := !health.Get(guard.RevisionsConsistent).Passed
 	if !v.rec.Mismatch.Confirmed {
 		health = health.Without(guard.RevisionsConsistent)
@@ -202,12 +204,12 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 		return wait
 	}
 	if len(v.o.Alarms) > 0 && len(health.Objections().Only(guard.NoAlarms)) > 0 {
-		return v.halt(ReasonNotHealthy, step.Index, problem)
+		return v.halt(rollout.ReasonNotHealthy, step.Index, problem)
 	}
 	mayLast := min(10*time.Second, v.o.Limits.HealthTimeout)
 	lowestApplied := uint64(0) // stays 0 unless members are only behind
 	if v.onlyBehind(health) {
-		slowest := slices.MinFunc(v.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.Last.Applied, b.Last.Applied) })
+		slowest := slices.MinFunc(v.o.Members, func(a, b snapshot.Member) int { return cmp.Compare(a.Last.Applied, b.Last.Applied) })
 		mayLast, lowestApplied = v.o.Limits.HealthTimeout, slowest.Last.Applied
 	}
 	sameKind := (lowestApplied > 0) == (step.LowestApplied > 0)
@@ -221,11 +223,11 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	case sameProblem && v.since(problemAt) < mayLast:
 		return wait
 	case sameProblem && !catchingUp:
-		d := v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem))
+		d := v.halt(rollout.ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem))
 		d.Write.Record.PassingHalt = !mayDiffer // under load, different data is seldom seen
 		return d
 	}
-	d := v.waitVisibly(ReasonNotHealthy, step.Index, inASecond, problem)
+	d := v.waitVisibly(rollout.ReasonNotHealthy, step.Index, inASecond, problem)
 	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = v.o.Now, lowestApplied
 	return d
 }

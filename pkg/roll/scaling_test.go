@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // scaled changes the number of replicas, as `kubectl scale` does. Added pods are still missing.
@@ -14,7 +15,7 @@ func scaled(replicas int) func(*Observed) {
 		o.Set.Replicas, o.Set.StatusReplicas = replicas, replicas
 		o.Set.Generation++
 		o.Set.ObservedGeneration++
-		pods, members := make([]guard.Pod, replicas), make([]guard.Member, replicas)
+		pods, members := make([]snapshot.Pod, replicas), make([]snapshot.Member, replicas)
 		copy(pods, o.Pods)
 		copy(members, o.Members)
 		o.Pods, o.Members = pods, members
@@ -28,7 +29,7 @@ func TestScalingUpIsLockedBeforeTheNewPodsExist(t *testing.T) {
 		"a converged StatefulSet":            with(converged(3), scaled(5)),
 		"when the first new pod has crashed": with(converged(3), scaled(5), func(o *Observed) { o.Pods[3] = pod(3, newRev); down(3)(o) }),
 	} {
-		if d := Next(o); d.Step != StepLock || d.Write.Partition != 5 {
+		if d := Next(o); d.Step != rollout.StepLock || d.Write.Partition != 5 {
 			t.Errorf("%s: %s", when, d)
 		}
 	}
@@ -58,7 +59,7 @@ func TestNewOrdinalsGetTheNewTemplate(t *testing.T) {
 // no quorum. This must not count as converged.
 func TestScalingDownWithoutRemovingMembersIsNotConverged(t *testing.T) {
 	o := with(converged(3), scaled(1), later(time.Hour))
-	o.Members[0].Read = guard.No
+	o.Members[0].Read = snapshot.No
 	d := Next(o)
 	if d.Outcome != Blocked || d.Write == nil || d.Write.Status.ConvergedRevision != "" {
 		t.Errorf("got %s", d)
@@ -68,7 +69,7 @@ func TestScalingDownWithoutRemovingMembersIsNotConverged(t *testing.T) {
 // A finished rollout stays finished when a person scales to 0. But a new template cannot be rolled out
 // without pods, so it is blocked.
 func TestWithoutPodsOnlyANewTemplateIsBlocked(t *testing.T) {
-	if d := Next(afterStep(afterStep(with(converged(3), scaled(0))))); !d.NothingToDo() || d.Reason != ReasonConverged {
+	if d := Next(afterStep(afterStep(with(converged(3), scaled(0))))); !d.NothingToDo() || d.Reason != rollout.ReasonConverged {
 		t.Errorf("got %s", d)
 	}
 	if d := Next(with(converged(3), scaled(0), newTemplate("etcd-c"))); d.Outcome != Blocked {
@@ -127,7 +128,7 @@ func TestScalingToZeroAndBackEndsTheRunningStep(t *testing.T) {
 		o = with(o, written(back), later(time.Minute))
 		o.Pods, o.Members = outdated(3).Pods, outdated(3).Members
 		// The partition is still low, so etcdroll must lock the StatefulSet.
-		if d := Next(o); d.Step != StepLock || d.Write.Partition != 3 {
+		if d := Next(o); d.Step != rollout.StepLock || d.Write.Partition != 3 {
 			t.Errorf("%s: the pods are back: %s", which, d)
 		}
 	}
@@ -148,7 +149,7 @@ func TestAScaleDownBehindAnUnreadyPodHasAWayOut(t *testing.T) {
 		"Kubernetes will scale":       {with(outdated(3), leftOver), ""},
 		"under Parallel it does so":   {with(stuck, parallel), ""},
 	} {
-		if d := Next(c.o); d.Reason != ReasonStatefulSetUnsupported || d.Write.Record.Command != c.want {
+		if d := Next(c.o); d.Reason != rollout.ReasonStatefulSetUnsupported || d.Write.Record.Command != c.want {
 			t.Errorf("%s: %s", name, d)
 		}
 	}

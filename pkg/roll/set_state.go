@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file defines the states of a StatefulSet for all programs. Two more are defined
@@ -39,7 +40,7 @@ func (o Observed) NeedsPerson() bool { return o.Halted() || o.Paused || o.NeedsA
 // StandsStill says that the rollout waits for a person, for another StatefulSet or for its time. etcdroll then asks the
 // members only after a change.
 func (o Observed) StandsStill() bool {
-	return o.NeedsPerson() || o.Status.Phase == PhasePaused || o.Status.Phase == PhasePending || o.blockedWhileWaiting()
+	return o.NeedsPerson() || o.Status.Phase == rollout.PhasePaused || o.Status.Phase == rollout.PhasePending || o.blockedWhileWaiting()
 }
 
 // base is the revision that the pods ran before this rollout and those that it has superseded; "" if it is unknown.
@@ -54,7 +55,7 @@ func (o Observed) base() string {
 }
 
 // Blocked says that a precondition was missing when etcdroll last checked.
-func (o Observed) Blocked() bool { return o.Status.Phase == PhaseBlocked }
+func (o Observed) Blocked() bool { return o.Status.Phase == rollout.PhaseBlocked }
 
 // OutdatedAt says that the pod at index i exists and does not run the new revision.
 func (o Observed) OutdatedAt(i int) bool { return o.Set.Outdated(o.Pod(i)) }
@@ -64,7 +65,7 @@ func (o Observed) Outdated() []int { return o.podsWhere(o.OutdatedAt) }
 
 // indexOfPod is noPod if no pod has this UID.
 func (o Observed) indexOfPod(uid string) int {
-	return slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return p.UID != "" && p.UID == uid })
+	return slices.IndexFunc(o.Pods, func(p snapshot.Pod) bool { return p.UID != "" && p.UID == uid })
 }
 
 func (o Observed) anyPod(match func(i int) bool) bool { return len(o.podsWhere(match)) > 0 }
@@ -78,7 +79,7 @@ func (o Observed) podsWhere(match func(i int) bool) []int {
 // revision the current revision. A rollout is not finished before that, because a pod that fails could return on
 // the old revision.
 func (o Observed) RecreatesWithNewTemplate() bool {
-	return o.Set.Strategy == guard.OnDelete || o.Set.CurrentRevision == o.Set.UpdateRevision
+	return o.Set.Strategy == snapshot.OnDelete || o.Set.CurrentRevision == o.Set.UpdateRevision
 }
 
 // Converged says that the StatefulSet is locked, and that nothing must be rolled out or reported:
@@ -87,8 +88,8 @@ func (o Observed) RecreatesWithNewTemplate() bool {
 // again on the same revision.
 func (o Observed) Converged() bool {
 	s, r := o.Status, o.Record
-	reported := s.Phase == PhaseConverged && s.ConvergedRevision == o.Set.UpdateRevision && s.ConvergedRelease == o.Release
-	recorded := r.Done && o.ownsRecord() && r.Target == o.Set.UpdateRevision && !r.scaled(o.Set)
+	reported := s.Phase == rollout.PhaseConverged && s.ConvergedRevision == o.Set.UpdateRevision && s.ConvergedRelease == o.Release
+	recorded := r.Done && o.ownsRecord() && r.Target == o.Set.UpdateRevision && !wasScaled(r, o.Set)
 	return reported && recorded && o.Set.StatusCurrent() && !o.Set.Unlocked() && o.RecreatesWithNewTemplate() && len(o.Outdated()) == 0
 }
 
@@ -105,6 +106,6 @@ func (o Observed) highestOutdated() int { return slices.Max(append(o.Outdated(),
 
 // allOnTarget says that every pod exists, is not terminating, and runs the new revision.
 func (o Observed) allOnTarget() bool {
-	lacksIt := func(p guard.Pod) bool { return p.Missing() || o.Set.Outdated(p) }
+	lacksIt := func(p snapshot.Pod) bool { return p.Missing() || o.Set.Outdated(p) }
 	return len(o.Pods) > 0 && len(o.Pods) == o.Set.Replicas && !slices.ContainsFunc(o.Pods, lacksIt)
 }

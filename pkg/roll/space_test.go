@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -13,14 +15,14 @@ const disarmCommand = "run: kubectl etcdroll disarm etcd -n db"
 // raisingTheQuota is a full etcd whose new template has room. Member 2 leads.
 func raisingTheQuota() Observed {
 	o := with(outdated(3), ledBy(2), outOfSpace, databasesFull, maySetRevision)
-	o.Successors = []guard.Successor{{HigherQuota: 8 << 30}, {HigherQuota: 8 << 30}, {HigherQuota: 8 << 30}}
+	o.Successors = []snapshot.Successor{{HigherQuota: 8 << 30}, {HigherQuota: 8 << 30}, {HigherQuota: 8 << 30}}
 	return o
 }
 
 // probeFails makes pods unready whose members go on answering.
 func probeFails(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
-		o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd"} // unready pods use it up
+		o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Name: "etcd"} // unready pods use it up
 		for _, i := range indexes {
 			o.Pods[i].Ready = false
 		}
@@ -29,13 +31,13 @@ func probeFails(indexes ...int) func(*Observed) {
 
 // Case ET-13 in test/cases.
 func TestOnlyAHigherQuotaRollsOutUnderNoSpace(t *testing.T) {
-	if d := Next(with(raisingTheQuota(), ledBy(0))); d.Step != StepReplace {
+	if d := Next(with(raisingTheQuota(), ledBy(0))); d.Step != rollout.StepReplace {
 		t.Errorf("got %s", d)
 	}
 	for name, change := range map[string]func(*Observed){
 		"the quota stays":            func(o *Observed) { o.Successors = nil },
-		"the quota is still too low": func(o *Observed) { o.Successors = []guard.Successor{{HigherQuota: 2<<30 + 1}} },
-		"another alarm":              func(o *Observed) { o.Alarms = append(o.Alarms, guard.Alarm{Kind: guard.AlarmCorrupt}) },
+		"the quota is still too low": func(o *Observed) { o.Successors = []snapshot.Successor{{HigherQuota: 2<<30 + 1}} },
+		"another alarm":              func(o *Observed) { o.Alarms = append(o.Alarms, snapshot.Alarm{Kind: snapshot.AlarmCorrupt}) },
 		"a member does not answer":   silent(1),
 	} {
 		d := Next(with(raisingTheQuota(), probeFails(0, 1, 2), change))
@@ -57,13 +59,13 @@ func TestUnreadyPodsGetTheQuotaOnlyWhereKubernetesRecreatesThem(t *testing.T) {
 		t.Errorf("the new pod has not been probed yet: %s", d)
 	}
 	o = with(o, later(time.Minute))
-	if d := Next(o); d.Reason != ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
+	if d := Next(o); d.Reason != rollout.ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
 		t.Errorf("the new pod is unready too: %s", d)
 	}
 	if d := Next(with(o, func(o *Observed) { o.Pods[0].Ready = true })); d.Effect.Kind != DeletePod || d.Pod != 1 {
 		t.Errorf("the new pod ignores the alarm: %s", d)
 	}
-	if d := Next(with(o, func(o *Observed) { o.Set.Management = guard.Parallel })); d.Effect.Kind != DeletePod || d.Pod != 1 {
+	if d := Next(with(o, func(o *Observed) { o.Set.Management = snapshot.Parallel })); d.Effect.Kind != DeletePod || d.Pod != 1 {
 		t.Errorf("under Parallel: %s", d)
 	}
 }
@@ -81,10 +83,10 @@ func TestAPersonMayTakeHoursToDisarmTheAlarm(t *testing.T) {
 
 func TestAnAlarmThatHoldsANewPodBackIsNamed(t *testing.T) {
 	o := afterStep(outdated(3), missing(2), outOfSpace, probeFails(0, 1))
-	if d := Next(o); d.Reason != ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
+	if d := Next(o); d.Reason != rollout.ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
 		t.Errorf("got %s", d)
 	}
-	if d := Next(overdue(o)); d.Step != StepLock {
+	if d := Next(overdue(o)); d.Step != rollout.StepLock {
 		t.Errorf("after the deadline: %s", d)
 	}
 }

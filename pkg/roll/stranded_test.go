@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // newPool is a healthy cluster whose new template selects another node pool. recorded is what etcdroll knows of the old one.
@@ -38,7 +39,7 @@ func TestAStrandedPodGetsTheNewPoolOnceItsRehearsalHasPassed(t *testing.T) {
 			t.Errorf("%s: replaced without a verdict", name)
 		}
 		o, replaced, jobs := withJobs(o, 20*time.Second, allJobs(JobPassed))
-		if !replaced || !o.isStranded(o.Record.Step.Index) || jobs[JobBefore]+jobs[JobAfterEach] > 0 {
+		if !replaced || !o.isStranded(o.Record.Step.Index) || jobs[rollout.JobBefore]+jobs[rollout.JobAfterEach] > 0 {
 			t.Errorf("%s: replaced %t after %v; %s", name, replaced, jobs, o.Status.Message)
 		}
 	}
@@ -54,11 +55,11 @@ func TestWithoutRehearsalsAStrandedPodWaitsForNoHook(t *testing.T) {
 // Case SS-51 in test/cases.
 func TestAStrandedPodIsNotUpgradedBeforeTheBackup(t *testing.T) {
 	o := newPool("old pool", strands(1), minorUpgrade, hookBefore)
-	slowBackup := func(kind JobKind) JobState {
-		return map[JobKind]JobState{JobRehearsal: JobPassed, JobBefore: JobRunning}[kind]
+	slowBackup := func(kind rollout.JobKind) JobState {
+		return map[rollout.JobKind]JobState{rollout.JobRehearsal: JobPassed, rollout.JobBefore: JobRunning}[kind]
 	}
 	o, replaced, jobs := withJobs(o, 20*time.Minute, slowBackup)
-	if replaced || jobs[JobBefore] != 1 {
+	if replaced || jobs[rollout.JobBefore] != 1 {
 		t.Errorf("replaced %t after %v; %s", replaced, jobs, o.Status.Message)
 	}
 	if o, replaced, _ = withJobs(o, 20*time.Second, allJobs(JobPassed)); !replaced {
@@ -67,7 +68,7 @@ func TestAStrandedPodIsNotUpgradedBeforeTheBackup(t *testing.T) {
 }
 
 func TestTheJobsOfAStrandedPodAreNotRepeatedWhileOnlyAPersonCanReplaceIt(t *testing.T) {
-	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = guard.No, guard.No }
+	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = snapshot.No, snapshot.No }
 	o, _, _ := withJobs(newPool("old pool", strands(1), minorUpgrade, hookBefore, noRights), 30*time.Second, allJobs(JobPassed))
 	if o, _, jobs := withJobs(with(o, later(2*time.Hour)), 10*time.Second, allJobs(JobPassed)); len(jobs) > 0 || !o.Blocked() {
 		t.Errorf("it runs %v; %+v", jobs, o.Status)
@@ -75,11 +76,11 @@ func TestTheJobsOfAStrandedPodAreNotRepeatedWhileOnlyAPersonCanReplaceIt(t *test
 }
 
 func TestAStrandedPodThatMustWaitGetsTheCommandAndItsRiskAtOnce(t *testing.T) {
-	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision, o.Limits.Rehearse = guard.No, guard.No, false }
+	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision, o.Limits.Rehearse = snapshot.No, snapshot.No, false }
 	for risk, change := range map[string]func(*Observed){
 		"maintenance window": windowClosed,
-		"a lower wave":       triggerSays(Hold{WaitsFor: "staging/etcd"}),
-		"its turn":           triggerSays(Hold{WaitsFor: "staging/etcd", MaxRolling: 1}),
+		"a lower wave":       triggerSays(rollout.Hold{WaitsFor: "staging/etcd"}),
+		"its turn":           triggerSays(rollout.Hold{WaitsFor: "staging/etcd", MaxRolling: 1}),
 		"etcdroll may not":   noRights,
 	} {
 		for _, i := range []int{1, 2} {
@@ -104,7 +105,7 @@ func TestAHoldThatBeginsAfterAStrandedPodHasMovedKeepsTheTemplateFromTheNextEvic
 	for name, hold := range map[string]func(*Observed){
 		"pause":  func(o *Observed) { o.Paused = true },
 		"window": windowClosed,
-		"wave":   triggerSays(Hold{WaitsFor: "staging/etcd"}),
+		"wave":   triggerSays(rollout.Hold{WaitsFor: "staging/etcd"}),
 	} {
 		if o := afterStep(with(moved(time.Minute), hold)); o.Set.CurrentRevision != oldRev {
 			t.Errorf("%s: missing pods get %s", name, o.Set.CurrentRevision)
@@ -144,8 +145,8 @@ func TestTheFirstNodeUpgradeAfterAnUpgradeOfEtcdrollRepairs(t *testing.T) {
 // One deployment changes the node pool and the minor version, and the old pool is drained. hooks.before checks that all
 // members are healthy, or saves its snapshot from the evicted one.
 func TestAHookThatNeedsAStrandedMemberIsNoDeadEnd(t *testing.T) {
-	needsAllMembers := func(kind JobKind) JobState {
-		return map[JobKind]JobState{JobRehearsal: JobPassed, JobBefore: JobFailed}[kind]
+	needsAllMembers := func(kind rollout.JobKind) JobState {
+		return map[rollout.JobKind]JobState{rollout.JobRehearsal: JobPassed, rollout.JobBefore: JobFailed}[kind]
 	}
 	resumed := func(o Observed) Observed { o.ResumeToken = cmp.Or(o.Status.HaltID, "hook-1"); return o }
 	o, replaced, _ := withJobs(newPool("old pool", strands(1), minorUpgrade, hookBefore), time.Minute, needsAllMembers)
@@ -154,7 +155,7 @@ func TestAHookThatNeedsAStrandedMemberIsNoDeadEnd(t *testing.T) {
 	}
 	o, replaced, jobs := withJobs(resumed(o), 10*time.Minute, needsAllMembers)
 	message := o.Status.Message
-	if replaced || jobs[JobBefore] != 1 || !strings.HasSuffix(message, "delete pod etcd-1") || !strings.Contains(message, "ahead of the rehearsal and the hooks") {
+	if replaced || jobs[rollout.JobBefore] != 1 || !strings.HasSuffix(message, "delete pod etcd-1") || !strings.Contains(message, "ahead of the rehearsal and the hooks") {
 		t.Fatalf("the second failure: replaced %t after %v; %s", replaced, jobs, message)
 	}
 	if insisted := afterStep(with(o, newRevisionIsCurrent)); insisted.Set.CurrentRevision != newRev {
@@ -171,18 +172,18 @@ func TestAHookThatNeedsAStrandedMemberIsNoDeadEnd(t *testing.T) {
 // schedules hold a healthy pod, and no move.
 var schedules = map[string]func(*Observed){
 	"a window":             windowClosed,
-	"a wave":               triggerSays(Hold{WaitsFor: "staging/etcd"}),
-	"the limit":            triggerSays(Hold{WaitsFor: "staging/etcd", MaxRolling: 1}),
+	"a wave":               triggerSays(rollout.Hold{WaitsFor: "staging/etcd"}),
+	"the limit":            triggerSays(rollout.Hold{WaitsFor: "staging/etcd", MaxRolling: 1}),
 	"a typo in a setting":  hasTypo,
 	"a typo, and no reply": func(o *Observed) { hasTypo(o); blind(o); keepsImage(o) },
 }
 
 func keepsImage(o *Observed) {
-	o.Successors = slices.Repeat([]guard.Successor{{HigherMinor: guard.No}}, len(o.Pods))
+	o.Successors = slices.Repeat([]snapshot.Successor{{HigherMinor: snapshot.No}}, len(o.Pods))
 }
 
 func hasTypo(o *Observed) {
-	o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "unknown key"}
+	o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "unknown key"}
 }
 
 // Case SS-51 in test/cases.
@@ -190,7 +191,7 @@ func TestAPodWithoutANodeMovesAtOnceAndNoOtherPodFollows(t *testing.T) {
 	for name, hold := range schedules {
 		for i := range 3 {
 			o, d, _ := drained(afterStep(newPool("old pool", ledBy((i+1)%3), hold)), i, 5*time.Second)
-			if d.Step != StepEvict {
+			if d.Step != rollout.StepEvict {
 				t.Fatalf("%s: %s", name, d)
 			}
 			o = with(o, ordinaryEvent, strands(i), hold)
@@ -213,7 +214,9 @@ func TestAPodWithoutANodeMovesAtOnceAndNoOtherPodFollows(t *testing.T) {
 
 // Case SS-51 in test/cases.
 func TestAPersonAndTheLastMembersHoldStillHoldAMove(t *testing.T) {
-	halts := func(o *Observed) { o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev} }
+	halts := func(o *Observed) {
+		o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev}
+	}
 	isLast := func(o *Observed) { updated(0, 2)(o); o.Schedule.LastMember.Approval = true }
 	for name, hold := range map[string]func(*Observed){
 		"a halt":                  halts,

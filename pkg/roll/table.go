@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file is the first decision table: which pod gets the new template next, and what it waits for. The gates come on
@@ -100,7 +101,7 @@ func (v *view) applies(w wait, index int) bool {
 	default: // forJobs
 		_, due := v.dueJob(index)
 		current := v.rec.Jobs.Current
-		return due || current != nil && (current.Kind == JobRehearsal || !v.skipsHooks(index))
+		return due || current != nil && (current.Kind == rollout.JobRehearsal || !v.skipsHooks(index))
 	}
 }
 
@@ -160,7 +161,7 @@ func (v *view) nextTask() task {
 // nextInOrder is the next pod if none goes first; noPod if none is outdated.
 func (v *view) nextInOrder() int {
 	// The partition frees pods from the highest down. Lowering it does nothing while a pod is unready, as in Serving.
-	if v.o.Set.Strategy != guard.OnDelete && len(v.o.Serving) == 0 {
+	if v.o.Set.Strategy != snapshot.OnDelete && len(v.o.Serving) == 0 {
 		return v.o.highestOutdated()
 	}
 	// etcdroll deletes the pods itself, so it is free to choose. Unready pods come before Ready ones, which are all that

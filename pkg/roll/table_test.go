@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // sidecarFails makes pods unready for the last hour, whose members go on serving.
@@ -19,19 +20,21 @@ func sidecarFails(indexes ...int) func(*Observed) {
 	}
 }
 
-func parallel(o *Observed) { o.Set.Management = guard.Parallel }
+func parallel(o *Observed) { o.Set.Management = snapshot.Parallel }
 
 // begunFrom gives the rollout a record that knows the template before it.
 func begunFrom(base string) func(*Observed) {
-	return func(o *Observed) { o.Record = Record{UID: o.Set.UID, Seq: 1, Target: o.Set.UpdateRevision, Base: base} }
+	return func(o *Observed) {
+		o.Record = rollout.Record{UID: o.Set.UID, Seq: 1, Target: o.Set.UpdateRevision, Base: base}
+	}
 }
 
 func TestEachPodHasOneState(t *testing.T) {
 	missingFor := func(d time.Duration) []func(*Observed) {
 		return []func(*Observed){missing(1), func(o *Observed) { o.Record.MissingSince = o.Now.Add(-d) }}
 	}
-	pullFails := func(o *Observed) { o.Pods[1].Trouble = guard.ImageTrouble }
-	cutOff := func(o *Observed) { o.Members[1].Leader, o.Members[1].Read = 0, guard.No }
+	pullFails := func(o *Observed) { o.Pods[1].Trouble = snapshot.ImageTrouble }
+	cutOff := func(o *Observed) { o.Members[1].Leader, o.Members[1].Read = 0, snapshot.No }
 	type changes = []func(*Observed)
 	for name, c := range map[string]struct {
 		changes
@@ -74,20 +77,22 @@ func TestEachPodHasOneState(t *testing.T) {
 // Each cell of the table is tried through Next, with the last outdated pod.
 func TestEachCauseWaitsForWhatTheManualSays(t *testing.T) {
 	waits := map[wait]func(*Observed){
-		forHalt: func(o *Observed) { o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev} },
+		forHalt: func(o *Observed) {
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev}
+		},
 		forFailure: func(o *Observed) {
-			o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotReady, HaltID: "h", HaltedRevision: newRev}
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotReady, HaltID: "h", HaltedRevision: newRev}
 		},
 		forPause:      func(o *Observed) { o.Paused = true },
 		forApproval:   func(o *Observed) { o.Approved = oldRev },
-		forWave:       func(o *Observed) { o.Record.Hold = Hold{WaitsFor: "db/other"} },
-		forLimit:      func(o *Observed) { o.Record.Hold = Hold{WaitsFor: "db/other", MaxRolling: 1} },
+		forWave:       func(o *Observed) { o.Record.Hold = rollout.Hold{WaitsFor: "db/other"} },
+		forLimit:      func(o *Observed) { o.Record.Hold = rollout.Hold{WaitsFor: "db/other", MaxRolling: 1} },
 		forLastMember: func(o *Observed) { o.Schedule.LastMember.Approval = true },
 		forWindow:     windowClosed,
 		forJobs:       hookBefore,
 	}
 	last := func(o Observed) Observed {
-		return with(o, updated(1, 2), ledBy(2), begunFrom(oldRev), func(o *Observed) { o.Set.Strategy = guard.OnDelete })
+		return with(o, updated(1, 2), ledBy(2), begunFrom(oldRev), func(o *Observed) { o.Set.Strategy = snapshot.OnDelete })
 	}
 	for c, want := range map[cause]struct {
 		o     Observed
@@ -123,7 +128,7 @@ func TestATemplateCuresPodsThatASidecarKeepsUnready(t *testing.T) {
 			t.Errorf("%s: %s", name, d)
 		}
 	}
-	if d := Next(with(o, func(o *Observed) { o.MaySetRevision = guard.No })); !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
+	if d := Next(with(o, func(o *Observed) { o.MaySetRevision = snapshot.No })); !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
 		t.Errorf("without the permission: %s", d)
 	}
 	if d := Next(with(o, windowClosed)); d.Outcome != Blocked || !strings.Contains(d.Message, "the next window opens") {
@@ -150,7 +155,7 @@ func TestTheCurrentRevisionIsOneThatWorks(t *testing.T) {
 	}{
 		"a proven template stays": {with(proven, windowClosed), newRev},
 		"the second pod has failed": {with(proven, updated(1), crashing(1), func(o *Observed) {
-			o.Status = Status{Phase: PhaseHalted, Reason: ReasonPodBroken, HaltID: "h", HaltedRevision: newRev}
+			o.Status = rollout.Status{Phase: rollout.PhaseHalted, Reason: rollout.ReasonPodBroken, HaltID: "h", HaltedRevision: newRev}
 		}), oldRev},
 		"the last member waits":         {with(proven, updated(1), func(o *Observed) { o.Schedule.LastMember.Approval = true }), oldRev},
 		"an outdated pod is evicted":    {with(proven, windowClosed, evict(1)), oldRev},
@@ -196,7 +201,7 @@ func TestAStatefulSetWithoutPodsWakesWithTheNewTemplate(t *testing.T) {
 		}
 		pinned := with(asleep, scaled(3), partitionSet(3), newTemplate("restored"), func(o *Observed) {
 			o.Pods, o.Members = converged(3).Pods, converged(3).Members
-			o.Successors = []guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
+			o.Successors = []snapshot.Successor{{Conflicts: []snapshot.Conflict{{Code: snapshot.CodeDataMoves}}}}
 		})
 		if d := Next(pinned); d.Outcome != Blocked || !strings.HasSuffix(d.Message, "runbooks.md#stop-all-members") {
 			t.Errorf("%s, with a partition in the manifest: %s", name, d)
@@ -218,7 +223,7 @@ func TestAFailedRehearsalIsRepeatedEveryTenMinutesForADayAndThenRarely(t *testin
 			}
 		}
 	}
-	if runs < 3 || runs > 12 || o.Status.Reason != ReasonRehearsalFailed {
+	if runs < 3 || runs > 12 || o.Status.Reason != rollout.ReasonRehearsalFailed {
 		t.Errorf("%d rehearsals in the second day; status %+v", runs, o.Status)
 	}
 	o.ResumeToken = "rehearse-1"
@@ -229,7 +234,7 @@ func TestAFailedRehearsalIsRepeatedEveryTenMinutesForADayAndThenRarely(t *testin
 
 func TestTheEndOfAPauseShowsDuringACooldown(t *testing.T) {
 	o := afterStep(with(onePodReplaced(), func(o *Observed) { o.Paused = true }), func(o *Observed) { o.Paused = false })
-	if o = afterStep(o); o.Status.Phase != PhaseRolling || Next(o).Write != nil {
+	if o = afterStep(o); o.Status.Phase != rollout.PhaseRolling || Next(o).Write != nil {
 		t.Errorf("status %+v, then %s", o.Status, Next(o))
 	}
 }
@@ -240,7 +245,7 @@ func TestAPauseLetsARepairProveItsTemplate(t *testing.T) {
 	if Next(seenByTrigger(o)).NothingToDo() {
 		t.Error("the trigger is silent during the cool-down")
 	}
-	if o = afterStep(afterStep(with(o, later(time.Hour)))); o.Set.CurrentRevision != newRev || o.Status.Phase != PhasePaused {
+	if o = afterStep(afterStep(with(o, later(time.Hour)))); o.Set.CurrentRevision != newRev || o.Status.Phase != rollout.PhasePaused {
 		t.Errorf("current revision %s, status %+v", o.Set.CurrentRevision, o.Status)
 	}
 }
@@ -254,7 +259,7 @@ func TestASlowWakeIsNotLockedBeforeItsLastPod(t *testing.T) {
 		t.Fatalf("while the first pod restores: partition %d, status %+v", o.Set.Partition, o.Status)
 	}
 	o = with(o, func(o *Observed) { o.Pods[0].Ready, o.Pods[0].ReadyChanged = true, o.Now })
-	if now, never := Next(o), Next(with(o, later(pastReadyTimeout))); now.Step == StepLock || never.Outcome != Halted {
+	if now, never := Next(o), Next(with(o, later(pastReadyTimeout))); now.Step == rollout.StepLock || never.Outcome != Halted {
 		t.Errorf("when it is Ready: %s; if the next is never created: %s", now, never)
 	}
 }
@@ -270,8 +275,8 @@ func TestTheTemplateOfARepairDoesNotOutliveItsRollout(t *testing.T) {
 }
 
 func TestAQuickRevertWithoutThePermissionToDeleteDoesNotHalt(t *testing.T) {
-	o, _ := watched(with(onePodReplaced(), down(2), newTemplate(oldRev), func(o *Observed) { o.MayDelete = guard.No }), 10*time.Second)
-	if d := Next(with(o, recovered(2), later(time.Minute))); !o.Blocked() || d.Step != StepReplace {
+	o, _ := watched(with(onePodReplaced(), down(2), newTemplate(oldRev), func(o *Observed) { o.MayDelete = snapshot.No }), 10*time.Second)
+	if d := Next(with(o, recovered(2), later(time.Minute))); !o.Blocked() || d.Step != rollout.StepReplace {
 		t.Errorf("status %+v, then %s", o.Status, d)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file names the two ways in which the new template could leave a broken pod worse off. Both tables ask for them.
@@ -15,7 +15,7 @@ func (v *view) flawFor(index int) string {
 	switch objection := v.rehearsalObjection(index); {
 	case objection != "":
 		return objection
-	case v.rec.Jobs.afterEachFailed(v.target()):
+	case v.rec.Jobs.AfterEachFailed(v.target()):
 		return "the new template has failed hooks.afterEach"
 	case v.target() == v.rec.Base:
 		return "" // all members have run it, so a pod that fails on it now has a fault of its own
@@ -33,37 +33,37 @@ func (v *view) flawFor(index int) string {
 func (v *view) mayRaiseVersion(i int) bool {
 	target, cluster, higherImage := v.o.TargetVersion(), v.o.clusterVersion(), v.o.getsHigherImage(i)
 	switch {
-	case v.target() == v.rec.Base, higherImage == guard.No:
+	case v.target() == v.rec.Base, higherImage == snapshot.No:
 		return false
 	case !target.Known():
 		return true
 	case cluster.Known():
 		return hasHigherMinor(target, cluster)
-	case higherImage == guard.Yes:
+	case higherImage == snapshot.Yes:
 		return true
 	}
 	// Neither the images nor the cluster version tell. So every version that was seen must be as high as the new one.
-	seen := lookup.Map(v.o.Members, func(m guard.Member) guard.Version { return guard.ParseVersion(m.Version) })
-	seen = lookup.Where(append(seen, parseMinor(v.rec.OldVersion)), guard.Version.Known)
-	isLower := func(version guard.Version) bool { return hasHigherMinor(target, version) }
+	seen := lookup.Map(v.o.Members, func(m snapshot.Member) snapshot.Version { return snapshot.ParseVersion(m.Version) })
+	seen = lookup.Where(append(seen, parseMinor(v.rec.OldVersion)), snapshot.Version.Known)
+	isLower := func(version snapshot.Version) bool { return hasHigherMinor(target, version) }
 	return len(seen) == 0 || slices.ContainsFunc(seen, isLower)
 }
 
 // getsHigherImage compares the new image with that of pod i. A missing pod would get the current revision, so a pod of
 // that revision stands in for it.
-func (o *Observed) getsHigherImage(i int) guard.Answer {
+func (o *Observed) getsHigherImage(i int) snapshot.Answer {
 	if !o.Pod(i).Exists {
-		i = slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return p.Revision == o.Set.CurrentRevision })
+		i = slices.IndexFunc(o.Pods, func(p snapshot.Pod) bool { return p.Revision == o.Set.CurrentRevision })
 	}
 	if i < 0 || i >= len(o.Successors) {
-		return guard.Unknown
+		return snapshot.Unknown
 	}
 	return o.Successors[i].HigherMinor
 }
 
 // clusterVersion is read from the format of the data, which each member changes after the cluster version. It is unknown
 // before etcd 3.6. The versions of the members that answer do not tell it: the one that is down may be the last old one.
-func (o *Observed) clusterVersion() (highest guard.Version) {
+func (o *Observed) clusterVersion() (highest snapshot.Version) {
 	for _, m := range o.Members {
 		if serves(m) && hasHigherMinor(parseMinor(m.StorageFormat), highest) {
 			highest = parseMinor(m.StorageFormat)
@@ -77,7 +77,7 @@ func (o *Observed) clusterVersion() (highest guard.Version) {
 func (o *Observed) downgradeIsInDoubt() bool {
 	target := o.TargetVersion()
 	isNoDowngrade := func(i int) bool {
-		version := guard.ParseVersion(o.Member(i).Version)
+		version := snapshot.ParseVersion(o.Member(i).Version)
 		return version.Known() && !hasHigherMinor(version, target)
 	}
 	switch {
@@ -91,12 +91,12 @@ func (o *Observed) downgradeIsInDoubt() bool {
 
 // withoutVersion lists the pods whose members have not told their version.
 func (o *Observed) withoutVersion() []int {
-	return o.podsWhere(func(i int) bool { return !guard.ParseVersion(o.Member(i).Version).Known() })
+	return o.podsWhere(func(i int) bool { return !snapshot.ParseVersion(o.Member(i).Version).Known() })
 }
 
-func parseMinor(majorMinor string) guard.Version { return guard.ParseVersion(majorMinor + ".0") }
+func parseMinor(majorMinor string) snapshot.Version { return snapshot.ParseVersion(majorMinor + ".0") }
 
-func hasHigherMinor(a, b guard.Version) bool {
+func hasHigherMinor(a, b snapshot.Version) bool {
 	a.Patch = 0
 	return !b.AtLeast(a)
 }

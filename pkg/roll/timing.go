@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -49,29 +51,29 @@ func (v *view) waitingTime(remaining time.Duration) time.Duration {
 // ReadyDeadline is when the pod of the step must be Ready. A template that came during the step gets the whole time
 // again, or it would halt for the delay of its predecessor. A pod of an earlier template gains nothing from that,
 // and neither does a template that keeps changing.
-func (r Record) ReadyDeadline(step Step, s guard.Snapshot) time.Time {
+func ReadyDeadline(r rollout.Record, step rollout.Step, s snapshot.Snapshot) time.Time {
 	pod := s.Pod(step.Index)
-	earlierPod := step.isOldPod(pod) || !pod.Missing() && s.Set.Outdated(pod)
-	if step.replaces() && r.Started.After(step.Started) && !earlierPod && !r.keepsChanging(s.Limits) {
-		return latestOf(step.deadline(s), r.Started.Add(s.Limits.ReadyTimeout))
+	earlierPod := step.IsOldPod(pod) || !pod.Missing() && s.Set.Outdated(pod)
+	if step.Replaces() && r.Started.After(step.Started) && !earlierPod && !keepsChanging(r, s.Limits) {
+		return latestOf(stepDeadline(step, s), r.Started.Add(s.Limits.ReadyTimeout))
 	}
-	return step.deadline(s)
+	return stepDeadline(step, s)
 }
 
-// ReadyDeadline is when the successor of the evicted pod should be Ready.
-func (e Eviction) ReadyDeadline(s guard.Snapshot) time.Time {
-	return Step{Index: e.Index, PodUID: e.PodUID, Started: e.At}.deadline(s)
+// EvictionDeadline is when the successor of the evicted pod should be Ready.
+func EvictionDeadline(e rollout.Eviction, s snapshot.Snapshot) time.Time {
+	return stepDeadline(rollout.Step{Index: e.Index, PodUID: e.PodUID, Started: e.At}, s)
 }
 
-// deadline counts the ready timeout from the creation of the new pod, and while there is none, from the end of the old
+// stepDeadline counts the ready timeout from the creation of the new pod, and while there is none, from the end of the old
 // pod's grace period. How long the old pod takes to stop says nothing about the new one.
-func (s Step) deadline(seen guard.Snapshot) time.Time {
-	pod, timeout := s.awaitedPod(seen), seen.Limits.ReadyTimeout
+func stepDeadline(s rollout.Step, seen snapshot.Snapshot) time.Time {
+	pod, timeout := awaitedPod(s, seen), seen.Limits.ReadyTimeout
 	createdBy := latestOf(s.Started.Add(longestGrace(seen)), s.GoneAt).Add(timeout)
 	switch {
 	case !pod.Exists:
 		return createdBy
-	case pod.Terminating, s.isOldPod(pod):
+	case pod.Terminating, s.IsOldPod(pod):
 		return latestOf(s.Started.Add(pod.Grace+timeout), pod.StopsBy.Add(timeout), pod.StuckAt())
 	case pod.Created.After(createdBy): // or a pod that is created again and again would never be late
 		return createdBy.Add(timeout)
@@ -80,16 +82,16 @@ func (s Step) deadline(seen guard.Snapshot) time.Time {
 }
 
 // awaitedPod is the pod that the step replaces. The wait for a missing pod names none, so there it is one that still stops.
-func (s Step) awaitedPod(seen guard.Snapshot) guard.Pod {
-	if s.Kind != StepAwaitMissingPod {
+func awaitedPod(s rollout.Step, seen snapshot.Snapshot) snapshot.Pod {
+	if s.Kind != rollout.StepAwaitMissingPod {
 		return seen.Pod(s.Index)
 	}
-	stops := func(p guard.Pod) bool { return p.Terminating }
+	stops := func(p snapshot.Pod) bool { return p.Terminating }
 	return seen.Pod(slices.IndexFunc(seen.Pods, stops))
 }
 
 // longestGrace stands in for the grace period of a pod that is gone.
-func longestGrace(s guard.Snapshot) time.Duration {
+func longestGrace(s snapshot.Snapshot) time.Duration {
 	grace := s.Template.Grace
 	for _, pod := range s.Pods {
 		grace = max(grace, pod.Grace)
@@ -99,15 +101,15 @@ func longestGrace(s guard.Snapshot) time.Duration {
 
 // noteSlowStop records when the old pod went, if that was later than longestGrace explains. After a template has
 // shortened the grace period, nothing else shows how long the last old pod was allowed to take.
-func (r *Record) noteSlowStop(o Observed) {
+func noteSlowStop(r *rollout.Record, o Observed) {
 	step := r.Step
-	if step == nil || step.is(StepMove) || !step.GoneAt.IsZero() {
+	if step == nil || step.Is(rollout.StepMove) || !step.GoneAt.IsZero() {
 		return
 	}
 	goneAt := o.Now
-	switch pod := step.awaitedPod(o.Snapshot); {
+	switch pod := awaitedPod(*step, o.Snapshot); {
 	case !pod.Exists:
-	case pod.Terminating, step.isOldPod(pod):
+	case pod.Terminating, step.IsOldPod(pod):
 		return
 	default:
 		goneAt = pod.Created
@@ -118,4 +120,6 @@ func (r *Record) noteSlowStop(o Observed) {
 	}
 }
 
-func (v *view) late(step Step) bool { return !v.o.Now.Before(v.rec.ReadyDeadline(step, v.o.Snapshot)) }
+func (v *view) late(step rollout.Step) bool {
+	return !v.o.Now.Before(ReadyDeadline(v.rec, step, v.o.Snapshot))
+}

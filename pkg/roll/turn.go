@@ -1,5 +1,7 @@
 package roll
 
+import "github.com/etcdroll/etcdroll/internal/rollout"
+
 // Only the trigger knows whose turn it is, and what it says is true only of the state that it has seen. So a rollout
 // that does not run is set running only by an event of the trigger about the present state. Any other event may still
 // lock, ask for an eviction, or continue a rollout that runs.
@@ -33,7 +35,7 @@ func (o Observed) Running() bool {
 	// A rollout can be halted, paused or held for days. Once its StatefulSet is locked, another rollout may run instead.
 	// One that has waited for its time needs a free place again, because many waits end at the same moment. So does one
 	// whose halt a new template has ended, while the status still shows the halt.
-	stopped := (o.StandsStill() || o.Status.Phase == PhaseHalted) && !o.Set.Unlocked()
+	stopped := (o.StandsStill() || o.Status.Phase == rollout.PhaseHalted) && !o.Set.Unlocked()
 	if !o.RecordUnfinished() || stopped || o.Held() { // a repair does not end a hold
 		return false
 	}
@@ -55,13 +57,13 @@ func mayNotBegin(v *view) (Decision, bool) {
 	case Hint: // no event follows it, so it leaves what comes before the first pod to the trigger
 		may = may && len(v.rec.Pods) > 0
 	}
-	return v.done(ReasonStaleEvent, "only an event of the trigger about the present state starts a rollout"),
+	return v.done(rollout.ReasonStaleEvent, "only an event of the trigger about the present state starts a rollout"),
 		!may && len(v.o.Outdated()) > 0
 }
 
 // skipsTheTurn says that a rollout would count as running after this write, although the trigger has not let it begin.
 // For example, a resume ends the halt of a rollout whose place another one has taken.
-func (v *view) skipsTheTurn(w *Write) bool {
+func (v *view) skipsTheTurn(w *rollout.Write) bool {
 	after := v.o
 	after.Status, after.Record = w.Status, w.Record
 	after.Record.NeedsTurn = false

@@ -3,9 +3,11 @@ package roll
 import (
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
-func recordLost(o *Observed) { o.Record, o.Status = Record{}, Status{} }
+func recordLost(o *Observed) { o.Record, o.Status = rollout.Record{}, rollout.Status{} }
 
 // Case SS-34 in test/cases.
 func TestEachUnguardedRestartIsRecordedOnce(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -29,7 +31,7 @@ func TestAnotherMemberThatIsBehindHaltsOnlyWithoutProgress(t *testing.T) {
 	const behind, lessBehind = 200, 600 // entries that member 1 has applied; the others have applied 1000
 	o := with(onePodReplaced(), later(pastHealthTimeout), applied(1, behind))
 	o = afterStep(o, later(pastHealthTimeout)) // etcdroll records how far member 1 is, and compares this after another HealthTimeout
-	if d := Next(with(o, writesWithoutMember1(500))); d.Outcome != Halted || d.Reason != ReasonNotHealthy {
+	if d := Next(with(o, writesWithoutMember1(500))); d.Outcome != Halted || d.Reason != rollout.ReasonNotHealthy {
 		t.Errorf("member 1 has applied nothing more while the others apply new writes: %s", d)
 	}
 	if d := Next(with(o, applied(1, lessBehind))); d.Outcome != Waiting {
@@ -42,7 +44,7 @@ func TestAnotherMemberThatIsBehindHaltsOnlyWithoutProgress(t *testing.T) {
 // Case ET-13 in test/cases.
 func TestAnOverriddenAlarmDoesNotHalt(t *testing.T) {
 	o := with(onePodReplaced(), later(pastHealthTimeout), outOfSpace, silent(1))
-	o.Overrides = []guard.Override{{Gate: guard.NoAlarms, Revision: newRev, Until: noon.Add(time.Hour), Reason: "known"}}
+	o.Overrides = []snapshot.Override{{Gate: guard.NoAlarms, Revision: newRev, Until: noon.Add(time.Hour), Reason: "known"}}
 	if d := Next(o); d.Outcome != Waiting {
 		t.Errorf("got %s", d)
 	}

@@ -1,6 +1,10 @@
 package roll
 
-import "time"
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
+)
 
 // A rollout that waits has its template judged meanwhile (rules_arrival.go). The annotations spread the result over
 // several flags. This file reads them into named states, and writes those about the verdict. Reading needs only the
@@ -32,11 +36,11 @@ const (
 
 // storedWait names the window, or the hold by the last member or by another StatefulSet. It is empty if the rollout does
 // not wait, or waits for a person.
-func (o Observed) storedWait() Reason {
+func (o Observed) storedWait() rollout.Reason {
 	switch o.Status.Phase {
-	case PhasePending:
+	case rollout.PhasePending:
 		return o.Status.Reason
-	case PhaseBlocked:
+	case rollout.PhaseBlocked:
 		return o.Record.BlockedWhile
 	}
 	return ""
@@ -59,10 +63,10 @@ func (o Observed) storedVerdict() verdict {
 	return verdictOpen
 }
 
-// earlyTrial names the state that the flags Early, Tried and Untried stand for.
-func (j Jobs) earlyTrial() earlyTrial {
+// earlyTrialOf names the state that the flags Early, Tried and Untried stand for.
+func earlyTrialOf(j rollout.Jobs) earlyTrial {
 	switch {
-	case j.Early && j.underWay():
+	case j.Early && j.UnderWay():
 		return earlyRuns
 	case !j.Tried.IsZero():
 		return earlyOver
@@ -70,7 +74,7 @@ func (j Jobs) earlyTrial() earlyTrial {
 		return earlyNotPassed
 	case j.Early:
 		return earlyNotRun
-	case j.Rehearsal != nil, j.objects():
+	case j.Rehearsal != nil, j.Objects():
 		return earlyOver
 	}
 	return earlyNotRun
@@ -78,15 +82,15 @@ func (j Jobs) earlyTrial() earlyTrial {
 
 // restsFor names the window or the hold until whose end the trigger may send no event. It is empty while there is
 // something to look at: a template without a verdict, a trial, or an objection that may end by itself.
-func (o Observed) restsFor() Reason {
-	switch reason, verdict, trial := o.storedWait(), o.storedVerdict(), o.Record.Jobs.earlyTrial(); {
+func (o Observed) restsFor() rollout.Reason {
+	switch reason, verdict, trial := o.storedWait(), o.storedVerdict(), earlyTrialOf(o.Record.Jobs); {
 	case trial == earlyRuns:
 		return ""
 	case verdict == verdictRefused:
 		return reason
 	case verdict != verdictPassed:
 		return ""
-	case trial == earlyNotPassed && (reason == ReasonWaitingForWindow || o.Record.Jobs.failedForGood()):
+	case trial == earlyNotPassed && (reason == rollout.ReasonWaitingForWindow || o.Record.Jobs.FailedForGood()):
 		// The status does not show that failure yet.
 		return ""
 	default:
@@ -100,24 +104,24 @@ func (o Observed) blockedWhileWaiting() bool { return o.Blocked() && o.Record.Bl
 // verdictMayChange says that the rollout waits in another phase than Pending, and that a change of a pod or an override
 // could complete or end what the status says about the template.
 func (o Observed) verdictMayChange() bool {
-	if o.Status.Phase != PhasePaused {
+	if o.Status.Phase != rollout.PhasePaused {
 		return o.blockedWhileWaiting()
 	}
 	// This is about what the status shows, even if that verdict is outdated.
 	r := &o.Record
-	trial, _ := r.Jobs.trialResult()
+	trial, _ := trialResultOf(r.Jobs)
 	showsObjection := len(r.BlockedBy) > 0 || r.Refused != ""
 	return showsObjection || r.GatesPassed && trial == TrialPending
 }
 
 // beginReport prepares the record for a status that reports a wait or a block, and is thus about the present template.
-func (r *Record) beginReport() {
-	r.reset(blockChange)
+func beginReport(r *rollout.Record) {
+	r.Reset(rollout.BlockChange)
 	r.VerdictIsDue = false
 }
 
 // encodeWait makes the flags of a write agree with its status. Each write passes here.
-func (v *view) encodeWait(w *Write) {
+func (v *view) encodeWait(w *rollout.Write) {
 	r, phase := &w.Record, w.Status.Phase
 	r.GatesPassed = v.gatesPassed()
 	// A new phase no longer shows the wait with the outdated verdict.
@@ -125,8 +129,8 @@ func (v *view) encodeWait(w *Write) {
 		r.VerdictIsDue = false
 	}
 	// A pause can show an objection too.
-	if phase != PhaseBlocked && phase != PhasePaused {
-		r.reset(blockChange)
+	if phase != rollout.PhaseBlocked && phase != rollout.PhasePaused {
+		r.Reset(rollout.BlockChange)
 	}
 	if !w.Status.WaitsForSchedule() && r.BlockedWhile == "" {
 		r.WaitsUntil = time.Time{}

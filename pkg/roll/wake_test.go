@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // wokenOnTheOldTemplate has slept at 0 replicas. One apply has brought back the replicas, the partition and a new template.
@@ -20,7 +20,7 @@ func wokenOnTheOldTemplate(change func(*Observed)) Observed {
 
 func TestPodsThatWakeOnAnOldTemplateGetARunbookAndNoCommand(t *testing.T) {
 	for name, change := range map[string]func(*Observed){
-		"a misspelt flag":                     conflict(guard.CodeFlagsInvalid),
+		"a misspelt flag":                     conflict(snapshot.CodeFlagsInvalid),
 		"a skipped minor version":             func(o *Observed) { o.Template.Version = "3.8.0" },
 		"an upgrade before window and backup": func(o *Observed) { minorUpgrade(o); hookBefore(o); windowClosed(o) },
 	} {

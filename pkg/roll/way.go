@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -20,9 +22,9 @@ func replaceNextPod(v *view) (Decision, bool) {
 	}
 	name, down := v.o.Set.PodName(index), v.o.state(index).down()
 	verdict := v.judge(v.o.planFor(index))
-	why, reason := name+" is next", ReasonDeleteNeeded
+	why, reason := name+" is next", rollout.ReasonDeleteNeeded
 	if down {
-		why, reason = v.o.describePod(index), ReasonOtherPodBroken
+		why, reason = v.o.describePod(index), rollout.ReasonOtherPodBroken
 	}
 	const recreated = "; etcdroll deletes it, and Kubernetes creates it again"
 	// Kubernetes replaces no pod while one is not Ready. The partition then still says what a deleted pod gets.
@@ -31,10 +33,10 @@ func replaceNextPod(v *view) (Decision, bool) {
 	needsPromotion := !v.o.RecreatesWithNewTemplate() && !(recovers && deletionHelps)
 	switch {
 	case byPartition && !down:
-		return v.takeDown(StepReplace, ReasonReplacing, index, verdict, "Kubernetes may now replace "+name), true
+		return v.takeDown(rollout.StepReplace, rollout.ReasonReplacing, index, verdict, "Kubernetes may now replace "+name), true
 	case byPartition && v.o.Pod(index).Ready: // this needs no permission, and that for repairs excludes Ready pods
-		return v.takeDown(StepReplace, ReasonReplacing, index, verdict, why+"; Kubernetes may now replace it"), true
-	case v.o.MayDelete == guard.Unknown:
+		return v.takeDown(rollout.StepReplace, rollout.ReasonReplacing, index, verdict, why+"; Kubernetes may now replace it"), true
+	case v.o.MayDelete == snapshot.Unknown:
 		return v.readRights(index), true
 	case needsPromotion && v.mayPromote():
 		return v.promote(index), true
@@ -44,15 +46,15 @@ func replaceNextPod(v *view) (Decision, bool) {
 	case !v.mayDelete():
 		return v.askForDeletion(index, why, recovers), true
 	case recovers:
-		return v.takeDown(StepRecover, ReasonRecovered, index, verdict, why+recreated), true
+		return v.takeDown(rollout.StepRecover, rollout.ReasonRecovered, index, verdict, why+recreated), true
 	case down:
-		return v.takeDown(StepDelete, ReasonRecovered, index, verdict, why+recreated), true
+		return v.takeDown(rollout.StepDelete, rollout.ReasonRecovered, index, verdict, why+recreated), true
 	}
-	return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
+	return v.takeDown(rollout.StepDelete, rollout.ReasonReplacing, index, verdict, name+" is deleted"), true
 }
 
 func (v *view) whyNoPromotion() string {
-	if v.o.MaySetRevision == guard.Yes {
+	if v.o.MaySetRevision == snapshot.Yes {
 		return "etcdroll has set status.currentRevision several times, and the value has not lasted"
 	}
 	return "etcdroll may not patch statefulsets/status"
@@ -61,7 +63,7 @@ func (v *view) whyNoPromotion() string {
 // partitionReaches says that the partition can give the new template to this pod alone, and that all others are Ready.
 func (v *view) partitionReaches(index int) bool {
 	othersReady := len(v.o.Serving)+len(v.o.awaitingRepair(index)) == 0
-	return v.o.Set.Strategy == guard.RollingUpdate && index == v.o.highestOutdated() && othersReady
+	return v.o.Set.Strategy == snapshot.RollingUpdate && index == v.o.highestOutdated() && othersReady
 }
 
 // hasPromoted says that etcdroll or a person has changed the current revision for this rollout.
@@ -77,18 +79,18 @@ func (v *view) askForDeletion(index int, why string, recovers bool) Decision {
 	if v.o.DeleteRefusal != "" {
 		why += ": " + v.o.DeleteRefusal
 	}
-	d, action := v.report(ReasonDeleteNeeded, index, nil, why), deletion.Update
+	d, action := v.report(rollout.ReasonDeleteNeeded, index, nil, why), deletion.Update
 	if v.deletionHelps(index) {
 		action = deletion.Delete
 	}
 	f, offer := v.o.factsOf(index), v.offerFor(action, index)
 	mayStillStart := f.stranded() || !f.reportsTrouble && !f.unreadyForHealthTimeout
-	downUnderOnDelete := v.o.state(index).down() && v.o.Set.Strategy == guard.OnDelete
+	downUnderOnDelete := v.o.state(index).down() && v.o.Set.Strategy == snapshot.OnDelete
 	personMayBeAtWork := v.o.Record.Command != ""
 	switch {
 	case mayStillStart, f.etcdMayRun, offer.Answer == deletion.Forbidden: // a halt would end the checks that keep the command safe
 	case recovers, downUnderOnDelete && !personMayBeAtWork:
-		return v.halt(ReasonDeleteNeeded, index, d.Message+offer.endOfMessage())
+		return v.halt(rollout.ReasonDeleteNeeded, index, d.Message+offer.endOfMessage())
 	}
 	return v.withOffer(d, offer)
 }
@@ -103,25 +105,25 @@ func (v *view) deletionHelps(index int) bool {
 
 // takeDown is the only function that takes a pod down. Its callers have checked that all gates pass for this pod,
 // that package deletion allows it, that its member does not lead, and that the StatefulSet is locked (or uses OnDelete).
-func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.Verdict, message string) Decision {
+func (v *view) takeDown(kind rollout.StepKind, reason rollout.Reason, index int, verdict guard.Verdict, message string) Decision {
 	d := v.step(kind, reason, index, message)
 	d.Verdict, d.Unready = verdict, slices.Concat(v.o.Serving, v.o.awaitingRepair(index))
-	if reason == ReasonReplacing && !v.o.state(index).down() {
+	if reason == rollout.ReasonReplacing && !v.o.state(index).down() {
 		d.Write.Status.Message = fmt.Sprintf("restarting %s (%d of %d)", v.o.Set.PodName(index), len(v.o.podsWhere(v.hasNewPod))+1, v.o.Set.Replicas)
 	}
 	pod := v.o.Pod(index)
-	step := &Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
-	if step.loweredPartition() {
+	step := &rollout.Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
+	if step.LoweredPartition() {
 		d.Write.Partition, d.Write.SetPartition, step.Partition = index, true, index
 	}
-	if kind != StepReplace { // for StepReplace, Kubernetes deletes the pod
+	if kind != rollout.StepReplace { // for StepReplace, Kubernetes deletes the pod
 		d.Effect = Effect{Kind: DeletePod, Index: index, PodUID: pod.UID}
 	}
 	r := &d.Write.Record
-	r.rememberMembers(v.o.Snapshot)
-	r.begin(step)
+	rememberMembers(r, v.o.Snapshot)
+	beginStep(r, step)
 	for _, f := range verdict.Overridden() {
-		r.noteOverride(f.Gate, f.Override)
+		r.NoteOverride(f.Gate, f.Override)
 	}
 	return d
 }
@@ -135,12 +137,12 @@ func (v *view) outOfAttempts(index int) (Decision, bool) {
 	name := v.o.Set.PodName(index)
 	if v.rec.Contention > 0 {
 		tool := cmp.Or(strings.Join(v.o.OtherManagers, ", "), "another tool")
-		return v.halt(ReasonPartitionContention, index, fmt.Sprintf("%s sets partition during the rollout (%d times); Kubernetes created %s on the old revision again", tool, v.rec.Contention, name)), true
+		return v.halt(rollout.ReasonPartitionContention, index, fmt.Sprintf("%s sets partition during the rollout (%d times); Kubernetes created %s on the old revision again", tool, v.rec.Contention, name)), true
 	}
-	return v.halt(ReasonAttemptsExhausted, index, fmt.Sprintf("etcdroll has tried %d times to replace %s", n, name)), true
+	return v.halt(rollout.ReasonAttemptsExhausted, index, fmt.Sprintf("etcdroll has tried %d times to replace %s", n, name)), true
 }
 
-func (v *view) mayDelete() bool { return v.o.MayDelete == guard.Yes }
+func (v *view) mayDelete() bool { return v.o.MayDelete == snapshot.Yes }
 
 // readRights asks for the rights that the replacement of this pod may need.
 func (v *view) readRights(index int) Decision {

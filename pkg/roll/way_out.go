@@ -7,13 +7,15 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file finds the command that may end a block. It only proposes deletions, and package deletion judges them.
 
 // blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
-func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
+func (v *view) blockWithWayOut(r rollout.Reason, verdict guard.Verdict, message string) Decision {
 	return v.withWayOut(v.report(r, v.next.pod, verdict, message))
 }
 
@@ -38,11 +40,11 @@ func (v *view) withWayOut(d Decision) Decision {
 	switch {
 	case v.wokeOnOldTemplate():
 		d.Message += "; " + wokeOnOldTemplate
-	case d.Reason == ReasonNoMemberAnswers && v.next.pod != noPod:
+	case d.Reason == rollout.ReasonNoMemberAnswers && v.next.pod != noPod:
 		d.Message += "; before you restart a member, see " + runbook.Address + "no-member-answers"
 	case len(candidates) > 0 && v.o.lacksClaimsOf(candidates[0]):
 		d.Message += v.offerFor(deletion.Update, candidates[0]).endOfMessage()
-		d.Write.Record.Findings = append(d.Write.Record.Findings, string(ReasonClaimsUnreadable))
+		d.Write.Record.Findings = append(d.Write.Record.Findings, string(rollout.ReasonClaimsUnreadable))
 	}
 	d.Write.Status.Message = d.Message
 	return v.unlessReported(d)
@@ -62,7 +64,7 @@ func (v *view) withScaleDown(d Decision) Decision {
 // member serves. Otherwise it is "".
 func (v *view) whyNotCreatedYet() string {
 	unready := v.o.lowestUnusable()
-	missing := slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Exists })
+	missing := slices.IndexFunc(v.o.Pods, func(p snapshot.Pod) bool { return !p.Exists })
 	if !v.o.heldBack(missing) || v.o.state(unready) != podServing || v.o.OutOfSpace() {
 		return ""
 	}
@@ -73,11 +75,11 @@ func (v *view) whyNotCreatedYet() string {
 
 // offerRepair ends the report d with the command that replaces this pod, unless it is too early or forbidden.
 func (v *view) offerRepair(d Decision, index int) (_ Decision, isAllowed bool) {
-	quorum, stop := v.o.hasQuorum(), v.rec.openStop()
+	quorum, stop := v.o.hasQuorum(), v.rec.OpenStop()
 	gatesPass := v.judge(v.o.planOfAPerson(index)).Allows()
 	// The gates protect the members that serve. They hold the command back until they have had time to pass, unless they
 	// cannot pass for want of a quorum.
-	urgent := !quorum || stop.Phase == PhaseBlocked && v.since(stop.From) >= v.o.Limits.HealthTimeout
+	urgent := !quorum || stop.Phase == rollout.PhaseBlocked && v.since(stop.From) >= v.o.Limits.HealthTimeout
 	getsOldTemplate := index == v.next.pod && v.o.state(index).down() && !v.o.RecreatesWithNewTemplate()
 	action := deletion.Update
 	if getsOldTemplate && urgent && v.deletionHelps(index) && v.downOn(v.o.Set.CurrentRevision) == "" {
@@ -93,7 +95,7 @@ func (v *view) offerRepair(d Decision, index int) (_ Decision, isAllowed bool) {
 	case offer.Answer == deletion.Forbidden, !gatesPass && !urgent && !v.o.isStranded(index):
 		return d, false
 	case action == deletion.Delete, !getsOldTemplate, !onlyLacksQuorum: // the promotion is left to the person too
-	case v.o.MayDelete == guard.Unknown:
+	case v.o.MayDelete == snapshot.Unknown:
 		return v.readRights(index), true
 	case v.mayPromote():
 		return v.promote(index), true
@@ -144,7 +146,7 @@ func (v *view) mayNeedRepair() bool {
 // fails, the table makes them wait, or they are not known to be broken. The one to begin with comes first.
 func (v *view) podsForAPerson() (list []int) {
 	next, quorum := v.next.pod, v.o.hasQuorum()
-	kubernetesAgrees := !v.o.Pod(next).Exists || v.o.Pod(next).Trouble != guard.NoTrouble
+	kubernetesAgrees := !v.o.Pod(next).Exists || v.o.Pod(next).Trouble != snapshot.NoTrouble
 	nextIsDown := v.o.planFor(next).PodBroken && (quorum || kubernetesAgrees)
 	if nextIsDown {
 		list = append(list, next)
@@ -195,8 +197,8 @@ func (v *view) failsWithoutAQuorum(i int) bool {
 }
 
 // givesNoAnswer is false for a member that refuses the credentials of etcdroll.
-func givesNoAnswer(m guard.Member) bool {
-	return m.Problem == guard.Unreachable || m.Problem == guard.TimedOut
+func givesNoAnswer(m snapshot.Member) bool {
+	return m.Problem == snapshot.Unreachable || m.Problem == snapshot.TimedOut
 }
 
 func (v *view) downForLong(i int) bool {
@@ -204,7 +206,7 @@ func (v *view) downForLong(i int) bool {
 }
 
 func (o Observed) membersWereExchanged() bool {
-	return membersMatch(o.Snapshot, guard.Baseline{}) && !membersMatch(o.Snapshot, o.Baseline)
+	return membersMatch(o.Snapshot, snapshot.Baseline{}) && !membersMatch(o.Snapshot, o.Baseline)
 }
 
 // withAcceptance keeps the record for a member that has joined the known cluster. After a restore, none of it holds.
@@ -214,9 +216,9 @@ func (v *view) withAcceptance(d Decision) Decision {
 }
 
 // membersMatch says that the members agree with each other, with the replicas, and with what is known of them.
-func membersMatch(s guard.Snapshot, known guard.Baseline) bool {
+func membersMatch(s snapshot.Snapshot, known snapshot.Baseline) bool {
 	s.Baseline = known
-	return guard.JudgeGate(guard.MembershipMatches, s, guard.HealthOnly).Passed
+	return guard.JudgeGate(guard.MembershipMatches, s, snapshot.HealthOnly).Passed
 }
 
 // withCommand ends the message of a report with a command for a person, and makes it a block.

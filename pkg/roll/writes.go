@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // This file says whether a decision that takes no step is worth a write. Each write wakes the trigger, so one that
@@ -20,15 +22,15 @@ func (v *view) addNote(d Decision) Decision {
 	case d.Write != nil, d.Needs != "":
 		return d
 	case v.showsAStopThatIsOver(d), v.withdrawsCommand(d):
-		d.Write = v.step(StepNote, d.Reason, d.Pod, d.Message).Write
+		d.Write = v.step(rollout.StepNote, d.Reason, d.Pod, d.Message).Write
 	case v.hidesCooldown(d):
-		d.Write = v.step(StepNote, d.Reason, d.Pod, v.cooldownText()).Write
+		d.Write = v.step(rollout.StepNote, d.Reason, d.Pod, v.cooldownText()).Write
 	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged(), v.doubtChanged():
-		d.Write = &Write{Record: v.rec.clone(), Status: v.o.Status}
+		d.Write = &rollout.Write{Record: v.rec.Clone(), Status: v.o.Status}
 	default:
 		return d
 	}
-	d.Step = StepNote
+	d.Step = rollout.StepNote
 	return d
 }
 
@@ -38,7 +40,7 @@ func (v *view) showsAStopThatIsOver(d Decision) bool {
 	if d.Outcome != Waiting || v.o.NeedsPerson() || !v.o.Set.StatusCurrent() {
 		return false
 	}
-	return v.o.Status.Phase == PhasePaused || v.o.Status.Reason == ReasonStatefulSetUnsupported && !v.rec.Done
+	return v.o.Status.Phase == rollout.PhasePaused || v.o.Status.Reason == rollout.ReasonStatefulSetUnsupported && !v.rec.Done
 }
 
 // annotationOutdated says that this observation has shown something that people must see, or that a later one may no
@@ -83,14 +85,14 @@ func (v *view) evidenceChanged() bool {
 	isSame := []bool{
 		now.Hold == stored.Hold,
 		now.Promotion != nil || stored.Promotion == nil,
-		now.Jobs.hasSameObjection(stored.Jobs),
+		now.Jobs.HasSameObjection(stored.Jobs),
 		!v.o.Intent.isDrain() || slices.Equal(now.Drains.PodUIDs, stored.Drains.PodUIDs),
 		now.Step == nil || stored.Step == nil || now.Step.GoneAt.Equal(stored.Step.GoneAt),
 		now.MissingSince.Equal(stored.MissingSince),
 		now.InsistedAt.Equal(stored.InsistedAt),
 		now.SilenceChecked.Equal(stored.SilenceChecked),
 		maps.EqualFunc(now.SilentSince, stored.SilentSince, time.Time.Equal),
-		maps.EqualFunc(now.Busy, stored.Busy, busySpell.equal),
+		maps.EqualFunc(now.Busy, stored.Busy, rollout.BusySpell.Equal),
 	}
 	return slices.Contains(isSame, false)
 }
@@ -99,18 +101,18 @@ func (v *view) evidenceChanged() bool {
 func (v *view) unlessReported(d Decision) Decision {
 	next, stored := &d.Write.Record, &v.o.Record
 	switch {
-	case !d.Write.Status.equalExceptMessage(v.o.Status):
+	case !d.Write.Status.EqualExceptMessage(v.o.Status):
 	case !slices.Equal(next.BlockedBy, stored.BlockedBy), aboutOtherPods(stored.About, next.About):
-	case d.Outcome == Blocked && (v.o.storedVerdict() == verdictDue || !next.hasSameBlock(stored)):
+	case d.Outcome == Blocked && (v.o.storedVerdict() == verdictDue || !hasSameBlock(next, stored)):
 	default:
-		d.Write, d.Step = nil, NoStep
+		d.Write, d.Step = nil, rollout.NoStep
 	}
 	return d
 }
 
 // hasSameBlock says that both records have a block with the same causes, the same way out and the same wait behind it.
 // The words of a rehearsal change with each retry, so only their presence counts.
-func (r *Record) hasSameBlock(other *Record) bool {
+func hasSameBlock(r *rollout.Record, other *rollout.Record) bool {
 	isSame := []bool{
 		slices.Equal(r.Findings, other.Findings),
 		r.Refused == other.Refused,
@@ -125,13 +127,13 @@ func (r *Record) hasSameBlock(other *Record) bool {
 }
 
 // showsWait says that the StatefulSet shows already what a write of noteWait would say.
-func (v *view) showsWait(w *Write) bool {
+func (v *view) showsWait(w *rollout.Write) bool {
 	next, stored, verdict := &w.Record, &v.o.Record, v.o.storedVerdict()
 	sameWait := next.WaitsUntil.Equal(stored.WaitsUntil) && next.Hold == stored.Hold && verdict != verdictDue
 	switch {
-	case !w.Status.equalExceptMessage(v.o.Status):
+	case !w.Status.EqualExceptMessage(v.o.Status):
 		return false
-	case !sameWait && w.Status.Phase != PhasePaused:
+	case !sameWait && w.Status.Phase != rollout.PhasePaused:
 		// A pause shows neither a time nor a hold.
 		return false
 	case v.o.OnlyMetadata:

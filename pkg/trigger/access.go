@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/metadata"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // permissionError returns an error that names the missing permission if the API server has refused a request. It returns
@@ -42,7 +42,7 @@ var forbiddenMessage = regexp.MustCompile(`cannot ([a-z]+) resource "([^"]+)"`)
 func Preflight(ctx context.Context, meta metadata.Interface, scope Scope, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	selectors := map[schema.GroupVersionResource]string{setsResource: events.ManagedSelector, podsResource: scope.PodSelector}
+	selectors := map[schema.GroupVersionResource]string{setsResource: keys.ManagedSelector, podsResource: scope.PodSelector}
 	for _, namespace := range scope.namespaces() {
 		for _, resource := range []schema.GroupVersionResource{setsResource, podsResource} {
 			err := listAndWatch(ctx, meta.Resource(resource).Namespace(namespace), selectors[resource])

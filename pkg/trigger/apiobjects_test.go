@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // newStatefulSet returns a StatefulSet in the namespace prod. Its latest revision is "new", and its rollout has finished.
@@ -19,10 +19,10 @@ func newStatefulSet(name string, changes ...func(*appsv1.StatefulSet)) *appsv1.S
 	set := &appsv1.StatefulSet{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "prod", Name: name, UID: types.UID("uid-" + name), Generation: 1,
-			Labels: map[string]string{events.LabelManaged: "true", "app": "etcd"},
+			Labels: map[string]string{keys.LabelManaged: "true", "app": "etcd"},
 			Annotations: map[string]string{
-				events.AnnotationPhase: string(roll.PhaseConverged), events.AnnotationConvergedRevision: "new", "other": "thing",
-				events.AnnotationRollout: `{"uid":"uid-` + name + `","seq":4,"target":"new","done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
+				keys.AnnotationPhase: string(rollout.PhaseConverged), keys.AnnotationConvergedRevision: "new", "other": "thing",
+				keys.AnnotationRollout: `{"uid":"uid-` + name + `","seq":4,"target":"new","done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
 			},
 		},
 		Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3)), UpdateStrategy: appsv1.StatefulSetUpdateStrategy{
@@ -41,7 +41,7 @@ func newStatefulSet(name string, changes ...func(*appsv1.StatefulSet)) *appsv1.S
 func newPod(set string, ordinal int, revision string) *metav1.PartialObjectMetadata {
 	return &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "prod", Name: fmt.Sprintf("%s-%d", set, ordinal), UID: types.UID(fmt.Sprintf("%s-%d-%s", set, ordinal, revision)),
-		Labels: map[string]string{events.PodRevisionLabel: revision, "app": "etcd"},
+		Labels: map[string]string{keys.PodRevisionLabel: revision, "app": "etcd"},
 		OwnerReferences: []metav1.OwnerReference{{
 			APIVersion: "apps/v1", Kind: "StatefulSet", Name: set, UID: types.UID("uid-" + set), Controller: new(true),
 		}},

@@ -21,8 +21,8 @@ import (
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -108,7 +108,7 @@ func (c *Cache) Sync(ctx context.Context, timeout time.Duration, changed func(ke
 func (c *Cache) startInformers(namespace string) *informers {
 	i := &informers{doubts: make(chan error, 1)}
 	i.sets = dynamicinformer.NewFilteredDynamicInformer(c.clients.dynamic, setsResource, namespace, 0, nil,
-		func(o *metav1.ListOptions) { o.LabelSelector = events.ManagedSelector }).Informer()
+		func(o *metav1.ListOptions) { o.LabelSelector = keys.ManagedSelector }).Informer()
 	i.pods = metadatainformer.NewFilteredMetadataInformer(c.clients.metadata, podsResource, namespace, 0, nil,
 		func(o *metav1.ListOptions) { o.LabelSelector = c.scope.PodSelector }).Informer()
 	watching, stop := context.WithCancel(wait.ContextForChannel(c.ended))
@@ -220,7 +220,7 @@ func (c *Cache) findSet(key string) (*appsv1.StatefulSet, *informers) {
 const byOthers = false
 
 // annotationsOfRollFn has those annotations of which at least one changes with each write of roll-fn.
-var annotationsOfRollFn = []string{events.AnnotationRollout, events.AnnotationEvictionRefused}
+var annotationsOfRollFn = []string{keys.AnnotationRollout, keys.AnnotationEvictionRefused}
 
 // setHandler reports changes of StatefulSets.
 func setHandler(changed func(key string, byRollFn bool)) cache.ResourceEventHandler {
@@ -283,7 +283,7 @@ func (c *Cache) standsStill(key string) bool {
 	if set == nil {
 		return false
 	}
-	observed := roll.Observed{Status: stored.Status(set.Annotations), Paused: events.IsPaused(set.Annotations)}
+	observed := roll.Observed{Status: stored.Status(set.Annotations), Paused: keys.IsPaused(set.Annotations)}
 	observed.Set.UpdateRevision = observed.Status.HaltedRevision // any halt counts, so that no record has to be parsed
 	return observed.StandsStill()
 }
@@ -301,9 +301,9 @@ func slimSet(object any) (any, error) {
 	}
 	set.TypeMeta = metav1.TypeMeta{}
 	set.Spec.Template, set.Spec.VolumeClaimTemplates, set.Spec.Selector = corev1.PodTemplateSpec{}, nil, nil
-	maps.DeleteFunc(set.Labels, func(name, _ string) bool { return name != events.LabelManaged })
+	maps.DeleteFunc(set.Labels, func(name, _ string) bool { return name != keys.LabelManaged })
 	maps.DeleteFunc(set.Annotations, func(name, _ string) bool {
-		return !strings.HasPrefix(name, events.Prefix) || name == events.AnnotationHistory
+		return !strings.HasPrefix(name, keys.Prefix) || name == keys.AnnotationHistory
 	})
 	if !observe.Read(set, nil, time.Time{}).OwnsPartitionField {
 		set.ManagedFields = nil // they are only needed to see that roll-fn must change the owners of the lock
@@ -329,7 +329,7 @@ func slimPod(object any) (any, error) {
 	if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "StatefulSet" {
 		slim.UID, slim.DeletionTimestamp, slim.OwnerReferences = pod.UID, pod.DeletionTimestamp, []metav1.OwnerReference{*owner}
 		slim.CreationTimestamp = pod.CreationTimestamp // the ready timeout counts from it
-		slim.revision = pod.Labels[events.PodRevisionLabel]
+		slim.revision = pod.Labels[keys.PodRevisionLabel]
 	}
 	return slim, nil
 }
@@ -347,7 +347,7 @@ func (c *Cache) Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Ob
 			return nil
 		}
 		pod := &corev1.Pod{ObjectMeta: cached.ObjectMeta}
-		pod.Labels = map[string]string{events.PodRevisionLabel: cached.revision}
+		pod.Labels = map[string]string{keys.PodRevisionLabel: cached.revision}
 		return pod
 	}, now), true
 }

@@ -9,8 +9,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -40,7 +40,7 @@ func startCache(t *testing.T, api *fakeAPIServer) (*Cache, chan string) {
 
 func TestTheCacheKeepsOnlyWhatADecisionNeeds(t *testing.T) {
 	api := newAPIServer(t)
-	api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationHistory] = "[]" }))
+	api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationHistory] = "[]" }))
 	for i := range 3 {
 		api.put("pods", newPod("etcd", i, "new"))
 	}
@@ -49,7 +49,7 @@ func TestTheCacheKeepsOnlyWhatADecisionNeeds(t *testing.T) {
 	if !found || !observed.Converged() || !roll.Next(observed).NothingToDo() {
 		t.Errorf("found %t, decision %+v, want nothing to do", found, roll.Next(observed))
 	}
-	if len(set.Spec.Template.Labels) > 0 || set.Annotations["other"]+set.Annotations[events.AnnotationHistory] != "" || set.Labels["app"] != "" || set.ManagedFields != nil {
+	if len(set.Spec.Template.Labels) > 0 || set.Annotations["other"]+set.Annotations[keys.AnnotationHistory] != "" || set.Labels["app"] != "" || set.ManagedFields != nil {
 		t.Errorf("the cache keeps too much: %v", set)
 	}
 	if _, _, found := cache.Observe("prod/other", time.Now()); found {
@@ -63,7 +63,7 @@ func TestTheCacheKeepsOnlyWhatADecisionNeeds(t *testing.T) {
 func TestTheCacheKeepsWhoOwnsThePartitionField(t *testing.T) {
 	api := newAPIServer(t)
 	api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) {
-		set.ManagedFields = []metav1.ManagedFieldsEntry{observetest.PartitionSetBy(events.FieldManager)}
+		set.ManagedFields = []metav1.ManagedFieldsEntry{fixture.PartitionSetBy(keys.FieldManager)}
 	}))
 	cache, _ := startCache(t, api)
 	if _, observed, _ := cache.Observe("prod/etcd", time.Now()); !observed.OwnsPartitionField || roll.Next(observed).NothingToDo() {
@@ -74,7 +74,7 @@ func TestTheCacheKeepsWhoOwnsThePartitionField(t *testing.T) {
 func TestEachUpdateOfAPodIsReportedWhileItsRolloutIsHalted(t *testing.T) {
 	api := newAPIServer(t)
 	api.put("statefulsets", newStatefulSet("etcd"))
-	api.put("statefulsets", newStatefulSet("halted", func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationHaltID] = "h" }))
+	api.put("statefulsets", newStatefulSet("halted", func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationHaltID] = "h" }))
 	putPods := func() { api.put("pods", newPod("etcd", 0, "new")); api.put("pods", newPod("halted", 0, "new")) }
 	putPods()
 	_, changes := startCache(t, api)
@@ -100,13 +100,13 @@ func TestEachChangeIsReportedAndSaysWhetherRollFnMadeIt(t *testing.T) {
 		}},
 		{"a step of roll-fn", "prod/etcd by roll-fn", func() {
 			api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"seq":4`, `"seq":5`, 1)
+				set.Annotations[keys.AnnotationRollout] = strings.Replace(set.Annotations[keys.AnnotationRollout], `"seq":4`, `"seq":5`, 1)
 			}))
 		}},
 		{"a refused eviction", "prod/etcd by roll-fn", func() {
 			api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"seq":4`, `"seq":5`, 1)
-				set.Annotations[events.AnnotationEvictionRefused] = "review-1: etcd-1 is starting"
+				set.Annotations[keys.AnnotationRollout] = strings.Replace(set.Annotations[keys.AnnotationRollout], `"seq":4`, `"seq":5`, 1)
+				set.Annotations[keys.AnnotationEvictionRefused] = "review-1: etcd-1 is starting"
 			}))
 		}},
 		{"a pod on another revision", "prod/etcd", func() { api.put("pods", newPod("etcd", 0, "old")) }},

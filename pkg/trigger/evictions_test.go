@@ -13,6 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/golden"
@@ -45,7 +46,7 @@ func (sim *simulation) permit(after time.Duration, permittedRequest string) {
 		}
 		if time.Since(began) >= after {
 			sim.changeByRollFn("prod/etcd", func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationRollout] = recordWithPermission("prod/etcd", r.Eviction.PodUID, permittedRequest)
+				set.Annotations[keys.AnnotationRollout] = recordWithPermission("prod/etcd", r.Eviction.PodUID, permittedRequest)
 			})
 			return events.Response{Status: http.StatusAccepted}, nil
 		}
@@ -176,7 +177,7 @@ func TestBehindABrokerARefusalIsNoOutage(t *testing.T) {
 		sim.answer = func(r events.Request, _ event.Event) (events.Response, error) {
 			if works && r.Eviction.NoResponse {
 				sim.changeByRollFn("prod/etcd", func(set *appsv1.StatefulSet) {
-					set.Annotations[events.AnnotationEvictionRefused] = r.Eviction.Request + ": etcd-1 is starting"
+					set.Annotations[keys.AnnotationEvictionRefused] = r.Eviction.Request + ": etcd-1 is starting"
 				})
 			}
 			return events.Response{Status: http.StatusAccepted}, nil

@@ -6,7 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -18,8 +19,8 @@ type Limits struct {
 	RequireApproval bool
 }
 
-// rollout is what the limits need to know about the rollout of one StatefulSet.
-type rollout struct {
+// trackedRollout is what the limits need to know about the rollout of one StatefulSet.
+type trackedRollout struct {
 	key            string
 	wave, priority int
 	awaitsApproval bool // one is required, and there is none for any revision
@@ -36,11 +37,11 @@ type rollout struct {
 const startTimeout = time.Minute
 
 // update brings the rollout up to date with the current state of its StatefulSet.
-func (r *rollout) update(key string, annotations map[string]string, observed roll.Observed) {
+func (r *trackedRollout) update(key string, annotations map[string]string, observed roll.Observed) {
 	r.key = key
 	// An invalid wave counts as 0, the default. So after a typing error, later waves still wait for this StatefulSet.
-	r.wave, _ = strconv.Atoi(annotations[events.AnnotationWave])
-	r.priority, _ = strconv.Atoi(annotations[events.AnnotationPriority])
+	r.wave, _ = strconv.Atoi(annotations[keys.AnnotationWave])
+	r.priority, _ = strconv.Atoi(annotations[keys.AnnotationPriority])
 	unfinished := !observed.Converged()
 	if unfinished != r.unfinished {
 		r.unfinished, r.waitsSince = unfinished, observed.Now
@@ -59,7 +60,7 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 
 // updateStartAllowed forgets that the rollout may start, once it has started or cannot start. If it has done neither within
 // startTimeout, it must wait again, so that another rollout can start.
-func (r *rollout) updateStartAllowed(now time.Time) {
+func (r *trackedRollout) updateStartAllowed(now time.Time) {
 	switch {
 	case r.startAllowedAt.IsZero():
 	case r.started || r.stuck || !r.unfinished:
@@ -70,16 +71,16 @@ func (r *rollout) updateStartAllowed(now time.Time) {
 }
 
 // waitsToStart reports whether the rollout may start only after the trigger has checked the limits.
-func (r *rollout) waitsToStart() bool {
+func (r *trackedRollout) waitsToStart() bool {
 	return r.replacesPods && !r.started && r.startAllowedAt.IsZero()
 }
 
 // countsAsRunning reports whether the rollout counts for MaxRolling.
-func (r *rollout) countsAsRunning() bool { return r.started || !r.startAllowedAt.IsZero() }
+func (r *trackedRollout) countsAsRunning() bool { return r.started || !r.startAllowedAt.IsZero() }
 
 // compareOrder sorts rollouts by the order in which they start: the lowest wave first, then the highest priority, then the
 // longest wait.
-func compareOrder(a, b *rollout) int {
+func compareOrder(a, b *trackedRollout) int {
 	return cmp.Or(cmp.Compare(a.wave, b.wave), cmp.Compare(b.priority, a.priority), a.waitsSince.Compare(b.waitsSince), cmp.Compare(a.key, b.key))
 }
 
@@ -89,10 +90,10 @@ func compareOrder(a, b *rollout) int {
 //
 // Each change of a hold costs a write. So a hold names a rollout that is likely to end last: for a wave one that is
 // stuck or else the last one, and for the limit the one directly ahead.
-func findHolds(rollouts []*rollout, limits Limits) map[string]roll.Hold {
-	var lastOfWave, ahead *rollout
+func findHolds(rollouts []*trackedRollout, limits Limits) map[string]rollout.Hold {
+	var lastOfWave, ahead *trackedRollout
 	running := 0
-	rollouts = slices.DeleteFunc(slices.Clone(rollouts), func(r *rollout) bool { return !r.unfinished })
+	rollouts = slices.DeleteFunc(slices.Clone(rollouts), func(r *trackedRollout) bool { return !r.unfinished })
 	slices.SortFunc(rollouts, compareOrder)
 	for _, r := range rollouts {
 		if lastOfWave == nil || r.wave == lastOfWave.wave && (r.stuck || !lastOfWave.stuck) {
@@ -102,16 +103,16 @@ func findHolds(rollouts []*rollout, limits Limits) map[string]roll.Hold {
 			running, ahead = running+1, r
 		}
 	}
-	holds := map[string]roll.Hold{}
+	holds := map[string]rollout.Hold{}
 	for _, r := range rollouts {
 		switch {
 		case !r.waitsToStart():
 			continue
 		case r.wave > lastOfWave.wave:
-			holds[r.key] = roll.Hold{WaitsFor: lastOfWave.key}
+			holds[r.key] = rollout.Hold{WaitsFor: lastOfWave.key}
 			continue
 		case limits.MaxRolling > 0 && running >= limits.MaxRolling && !r.scheduled: // its status must show what it waits for
-			holds[r.key] = roll.Hold{WaitsFor: ahead.key, MaxRolling: limits.MaxRolling}
+			holds[r.key] = rollout.Hold{WaitsFor: ahead.key, MaxRolling: limits.MaxRolling}
 		}
 		if !r.stuck { // a stuck rollout may try, but does not hold back the others
 			running, ahead = running+1, r

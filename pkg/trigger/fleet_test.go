@@ -9,15 +9,16 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"pgregory.net/rapid"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 var noon = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
 
 // newRollout returns a rollout that waits to start.
-func newRollout(key string, changes ...func(*rollout)) *rollout {
-	r := &rollout{key: key, unfinished: true, replacesPods: true, waitsSince: noon}
+func newRollout(key string, changes ...func(*trackedRollout)) *trackedRollout {
+	r := &trackedRollout{key: key, unfinished: true, replacesPods: true, waitsSince: noon}
 	for _, change := range changes {
 		change(r)
 	}
@@ -25,35 +26,35 @@ func newRollout(key string, changes ...func(*rollout)) *rollout {
 }
 
 func TestWhichRolloutMayStart(t *testing.T) {
-	started := func(r *rollout) { r.started = true }
-	startsSoon := func(r *rollout) { r.startAllowedAt = noon }
-	waitsLonger := func(r *rollout) { r.waitsSince = noon.Add(-time.Hour) }
-	important := func(r *rollout) { r.priority = 1 }
-	stuck := func(r *rollout) { r.stuck = true }
-	inWave2 := func(r *rollout) { r.wave = 2 }
-	finished := func(r *rollout) { r.unfinished, r.replacesPods = false, false }
-	afterB, waveOfB := roll.Hold{WaitsFor: "b", MaxRolling: 1}, roll.Hold{WaitsFor: "b"}
-	replacesNoPod := func(r *rollout) { r.replacesPods = false }
+	started := func(r *trackedRollout) { r.started = true }
+	startsSoon := func(r *trackedRollout) { r.startAllowedAt = noon }
+	waitsLonger := func(r *trackedRollout) { r.waitsSince = noon.Add(-time.Hour) }
+	important := func(r *trackedRollout) { r.priority = 1 }
+	stuck := func(r *trackedRollout) { r.stuck = true }
+	inWave2 := func(r *trackedRollout) { r.wave = 2 }
+	finished := func(r *trackedRollout) { r.unfinished, r.replacesPods = false, false }
+	afterB, waveOfB := rollout.Hold{WaitsFor: "b", MaxRolling: 1}, rollout.Hold{WaitsFor: "b"}
+	replacesNoPod := func(r *trackedRollout) { r.replacesPods = false }
 	for name, c := range map[string]struct {
-		a      *rollout
-		others []*rollout
+		a      *trackedRollout
+		others []*trackedRollout
 		limits Limits
-		want   roll.Hold // of rollout "a"
+		want   rollout.Hold // of rollout "a"
 	}{
-		"no limit":                         {newRollout("a"), []*rollout{newRollout("b", started), newRollout("c")}, Limits{}, roll.Hold{}},
-		"one runs, two may run":            {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 2}, roll.Hold{}},
-		"one runs, one may run":            {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, afterB},
-		"another rollout starts soon":      {newRollout("a"), []*rollout{newRollout("b", startsSoon)}, Limits{MaxRolling: 1}, afterB},
-		"it has already started":           {newRollout("a", started), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, roll.Hold{}},
-		"it replaces no pod":               {newRollout("a", replacesNoPod), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, roll.Hold{}},
-		"another rollout waits longer":     {newRollout("a"), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, afterB},
-		"it has a higher priority":         {newRollout("a", important), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, roll.Hold{}},
-		"the next rollout is stuck":        {newRollout("a"), []*rollout{newRollout("b", waitsLonger, stuck)}, Limits{MaxRolling: 1}, roll.Hold{}},
-		"a lower wave is unfinished":       {newRollout("a", inWave2), []*rollout{newRollout("b")}, Limits{}, waveOfB},
-		"a lower wave is stuck":            {newRollout("a", inWave2), []*rollout{newRollout("b", stuck)}, Limits{}, waveOfB},
-		"the stuck one of a wave is named": {newRollout("a", inWave2), []*rollout{newRollout("b", stuck), newRollout("c")}, Limits{}, waveOfB},
-		"the one directly ahead is named":  {newRollout("a"), []*rollout{newRollout("b", waitsLonger), newRollout("c", started)}, Limits{MaxRolling: 1}, afterB},
-		"a lower wave is finished":         {newRollout("a", inWave2), []*rollout{newRollout("b", finished)}, Limits{}, roll.Hold{}},
+		"no limit":                         {newRollout("a"), []*trackedRollout{newRollout("b", started), newRollout("c")}, Limits{}, rollout.Hold{}},
+		"one runs, two may run":            {newRollout("a"), []*trackedRollout{newRollout("b", started)}, Limits{MaxRolling: 2}, rollout.Hold{}},
+		"one runs, one may run":            {newRollout("a"), []*trackedRollout{newRollout("b", started)}, Limits{MaxRolling: 1}, afterB},
+		"another rollout starts soon":      {newRollout("a"), []*trackedRollout{newRollout("b", startsSoon)}, Limits{MaxRolling: 1}, afterB},
+		"it has already started":           {newRollout("a", started), []*trackedRollout{newRollout("b", started)}, Limits{MaxRolling: 1}, rollout.Hold{}},
+		"it replaces no pod":               {newRollout("a", replacesNoPod), []*trackedRollout{newRollout("b", started)}, Limits{MaxRolling: 1}, rollout.Hold{}},
+		"another rollout waits longer":     {newRollout("a"), []*trackedRollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, afterB},
+		"it has a higher priority":         {newRollout("a", important), []*trackedRollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, rollout.Hold{}},
+		"the next rollout is stuck":        {newRollout("a"), []*trackedRollout{newRollout("b", waitsLonger, stuck)}, Limits{MaxRolling: 1}, rollout.Hold{}},
+		"a lower wave is unfinished":       {newRollout("a", inWave2), []*trackedRollout{newRollout("b")}, Limits{}, waveOfB},
+		"a lower wave is stuck":            {newRollout("a", inWave2), []*trackedRollout{newRollout("b", stuck)}, Limits{}, waveOfB},
+		"the stuck one of a wave is named": {newRollout("a", inWave2), []*trackedRollout{newRollout("b", stuck), newRollout("c")}, Limits{}, waveOfB},
+		"the one directly ahead is named":  {newRollout("a"), []*trackedRollout{newRollout("b", waitsLonger), newRollout("c", started)}, Limits{MaxRolling: 1}, afterB},
+		"a lower wave is finished":         {newRollout("a", inWave2), []*trackedRollout{newRollout("b", finished)}, Limits{}, rollout.Hold{}},
 	} {
 		if got := findHolds(append(c.others, c.a), c.limits)["a"]; got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -65,7 +66,7 @@ func TestWhichRolloutMayStart(t *testing.T) {
 // end of another one while fewer are running.
 func TestPropertyNeverMoreRolloutsThanTheLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var rollouts []*rollout
+		var rollouts []*trackedRollout
 		for i := range rapid.IntRange(1, 8).Draw(t, "size") {
 			r := newRollout(fmt.Sprint("ns/", i))
 			r.wave, r.priority = rapid.IntRange(0, 2).Draw(t, "wave"), rapid.IntRange(0, 1).Draw(t, "priority")
@@ -134,7 +135,7 @@ func TestABlockedRolloutStaysBlockedWhileAnotherOneRuns(t *testing.T) {
 		sim.addConverged("prod/b")
 		sim.changeByUser("prod/b", func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/b","seq":2,"target":"template2"}`)
+			setPhaseAndRecord(set, rollout.PhaseBlocked, `{"uid":"prod/b","seq":2,"target":"template2"}`)
 		})
 		time.Sleep(time.Hour)
 		sim.wantSendTimes(t, "prod/b") // only events with the hold, which still allow a repair
@@ -155,8 +156,8 @@ func TestAHaltedRolloutGivesItsPlaceToTheNext(t *testing.T) {
 		time.Sleep(time.Minute)
 		sim.wantSendTimes(t, "prod/b")                               // no event yet
 		sim.changeByRollFn("prod/a", func(set *appsv1.StatefulSet) { // halts the rollout
-			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`)
-			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-2", "template2"
+			setPhaseAndRecord(set, rollout.PhaseHalted, `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`)
+			set.Annotations[keys.AnnotationHaltID], set.Annotations[keys.AnnotationHaltedRevision] = "template2-2", "template2"
 		})
 		sim.wantSendTimes(t, "prod/b", time.Minute)
 	})
@@ -192,7 +193,7 @@ func TestAWaveStartsWhenThePreviousWaveIsFinished(t *testing.T) {
 			sim.addConverged(key)
 			sim.changeByUser(key, func(set *appsv1.StatefulSet) {
 				changeTemplate(set)
-				set.Annotations[events.AnnotationWave] = fmt.Sprint(wave)
+				set.Annotations[keys.AnnotationWave] = fmt.Sprint(wave)
 			})
 		}
 		time.Sleep(time.Hour)
@@ -210,7 +211,7 @@ func TestARolloutWaitsForApproval(t *testing.T) {
 		time.Sleep(time.Hour)
 		sim.wantSendTimes(t, etcdSet) // no event yet
 		sim.wantHolds(t, etcdSet, events.Hold{RequireApproval: true})
-		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationApproved] = "template2" })
+		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationApproved] = "template2" })
 		sim.wantSendTimes(t, etcdSet, time.Hour)
 	})
 }
@@ -221,7 +222,7 @@ func TestAnApprovalOfAnotherTemplateIsReported(t *testing.T) {
 		sim.addConverged(etcdSet)
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			set.Annotations[events.AnnotationApproved] = "template1"
+			set.Annotations[keys.AnnotationApproved] = "template1"
 		})
 		sim.wantSendTimes(t, etcdSet, seconds(0)...)
 	})
@@ -232,12 +233,12 @@ func TestARolloutStopsIfItsRequiredApprovalIsRemoved(t *testing.T) {
 		sim.addConverged(etcdSet)
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			set.Annotations[events.AnnotationApproved] = "template2"
+			set.Annotations[keys.AnnotationApproved] = "template2"
 		})
 		sim.wantSendTimes(t, etcdSet, seconds(0)...)
 		sim.startRollout(etcdSet)
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
-			delete(set.Annotations, events.AnnotationApproved)
+			delete(set.Annotations, keys.AnnotationApproved)
 			*set.Spec.UpdateStrategy.RollingUpdate.Partition = 3
 		})
 		time.Sleep(time.Hour)

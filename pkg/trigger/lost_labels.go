@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -57,7 +58,7 @@ func (t *Trigger) reportIfLabelLost(ctx context.Context, key string) {
 	if lost {
 		if set.lostAt.IsZero() {
 			set.lostAt = time.Now()
-			t.Log.Warn("label lost: etcdroll no longer guards this StatefulSet", "set", key, "label", events.LabelManaged)
+			t.Log.Warn("label lost: etcdroll no longer guards this StatefulSet", "set", key, "label", keys.LabelManaged)
 		}
 		const wantReply = true
 		set.reported = events.ResultOf(t.Sink.Send(ctx, events.NewDiverged(target, events.Diverged{Reason: "the label is lost"}, time.Now()), wantReply)) != events.ResultFailed

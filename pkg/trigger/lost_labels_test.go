@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestALostLabelIsReportedAndARemovalIsNot(t *testing.T) {
@@ -30,7 +30,7 @@ func TestALostLabelIsReportedAndARemovalIsNot(t *testing.T) {
 	}
 	api.remove("statefulsets", "prod/deleted")
 	leaves("removed")
-	leaves("lost", metav1.ManagedFieldsEntry{Manager: events.FieldManager, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:updateStrategy":{}}}`)})
+	leaves("lost", metav1.ManagedFieldsEntry{Manager: keys.FieldManager, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:updateStrategy":{}}}`)})
 	var shown []string
 	eventually(t, "the metric shows the lost label", func() bool {
 		response, err := http.Get("http://" + options.Listen + "/metrics") //nolint:noctx // eventually has the timeout

@@ -13,6 +13,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/repeat"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -33,16 +35,16 @@ const toldWithin = time.Hour
 type memory struct {
 	seq       int64
 	knewALoss bool
-	atStake   *roll.Dropped // in the record with this sequence number
-	dropped   *roll.Dropped // until the record has its ID, or until expires
-	expires   time.Time     // zero until the function has written after the loss
+	atStake   *rollout.Dropped // in the record with this sequence number
+	dropped   *rollout.Dropped // until the record has its ID, or until expires
+	expires   time.Time        // zero until the function has written after the loss
 
 	hasPhase bool
 	losses   *repeat.Count
 }
 
 // update returns what the function has still to be told.
-func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
+func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) rollout.Dropped {
 	m.expire(o)
 	isGone := m.atStake != nil && (m.beginsAnew(o.Record) || m.atStake.UID != o.Set.UID)
 	if isGone {
@@ -50,7 +52,7 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 	}
 	if isGone && m.dropped == nil {
 		lost := *m.atStake
-		_, manifestDecides := set.Annotations[events.AnnotationPaused]
+		_, manifestDecides := set.Annotations[keys.AnnotationPaused]
 		lost.Paused = lost.Paused && !manifestDecides
 		m.dropped = ifItMatters(lost)
 	}
@@ -67,20 +69,20 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 	}
 	if m.dropped == nil || m.dropped.ID == o.Record.Dropped.ID {
 		m.dropped, m.expires = nil, time.Time{}
-		return roll.Dropped{}
+		return rollout.Dropped{}
 	}
 	return *m.dropped
 }
 
 // beginsAnew also notices a loss if the cache has skipped the moment without a record: a record's sequence number never
 // falls, and it keeps the ID of the last loss for ever.
-func (m *memory) beginsAnew(r roll.Record) bool {
+func (m *memory) beginsAnew(r rollout.Record) bool {
 	return r.Seq < m.seq || m.knewALoss && r.Dropped.ID == ""
 }
 
 // lossID names the loss of this record, so that the leader and a standby agree whenever each of them notices it. It differs
 // from the ID of each earlier loss.
-func lossID(r roll.Record) string {
+func lossID(r rollout.Record) string {
 	sum := sha256.Sum256(fmt.Append(nil, r.UID, r.Started.Unix(), r.Dropped.ID))
 	return hex.EncodeToString(sum[:8])
 }
@@ -105,7 +107,7 @@ func (m *memory) countLoss(set *appsv1.StatefulSet, o roll.Observed) {
 	}
 	m.losses = new(cmp.Or(m.losses, &repeat.Count{}).Again(o.Now))
 	if m.losses.IsNews() {
-		m.dropped = cmp.Or(m.dropped, &roll.Dropped{ID: set.ResourceVersion, UID: o.Set.UID})
+		m.dropped = cmp.Or(m.dropped, &rollout.Dropped{ID: set.ResourceVersion, UID: o.Set.UID})
 		m.dropped.Times = m.losses.Times
 	}
 }
@@ -119,7 +121,7 @@ func (m *memory) backOff(o roll.Observed) time.Duration {
 }
 
 // ifItMatters also counts any unfinished rollout, because its earlier halts have had IDs that must not come again.
-func ifItMatters(d roll.Dropped) *roll.Dropped {
+func ifItMatters(d rollout.Dropped) *rollout.Dropped {
 	if !d.Matters() && d.Target == "" {
 		return nil
 	}
@@ -135,7 +137,7 @@ func (t *Trigger) firstMemory(key string, o roll.Observed) memory {
 		return earlier
 	}
 	if o.Record.UID == "" && len(o.Outdated()) > 0 && t.beginsToWatch(key) {
-		return memory{dropped: &roll.Dropped{ID: o.Set.UID, UID: o.Set.UID, Unknown: true}}
+		return memory{dropped: &rollout.Dropped{ID: o.Set.UID, UID: o.Set.UID, Unknown: true}}
 	}
 	return memory{}
 }
@@ -147,7 +149,7 @@ func (t *Trigger) beginsToWatch(key string) bool {
 	return slices.Contains(unserved, namespace) || slices.Contains(unserved, metav1.NamespaceAll)
 }
 
-func payloadOf(d roll.Dropped) events.Dropped {
+func payloadOf(d rollout.Dropped) events.Dropped {
 	var mismatch []byte
 	if d.Mismatch.Confirmed {
 		// Only a time beyond the year 9999 could fail, and this one was read from JSON.

@@ -7,9 +7,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -24,17 +25,17 @@ func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
 		f.runFor(5 * time.Second)
 		s.Members[2].First.Applied, s.Members[2].Last.Applied = 99, 99
 		read := func() stored.State {
-			return stored.Read(map[string]string{events.AnnotationRollout: s.annotation(events.AnnotationRollout)})
+			return stored.Read(map[string]string{keys.AnnotationRollout: s.annotation(keys.AnnotationRollout)})
 		}
 		record := read().Record
-		record.Mismatch = roll.Mismatch{
-			Pods: [2]int{0, 2}, Members: [2]guard.ID{s.Members[0].ID, s.Members[2].ID}, Applied: 90, Seq: 3, Confirmed: true,
+		record.Mismatch = rollout.Mismatch{
+			Pods: [2]int{0, 2}, Members: [2]snapshot.ID{s.Members[0].ID, s.Members[2].ID}, Applied: 90, Seq: 3, Confirmed: true,
 		}
-		s.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+		s.StatefulSet.Annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(record)
 		s.Touch()
 		f.runFor(5 * time.Second)
 
-		s.StatefulSet.Annotations = map[string]string{events.AnnotationConfig: s.annotation(events.AnnotationConfig)}
+		s.StatefulSet.Annotations = map[string]string{keys.AnnotationConfig: s.annotation(keys.AnnotationConfig)}
 		s.Touch()
 		f.runFor(time.Minute)
 		if after := read(); after.Record.Mismatch != record.Mismatch {
@@ -46,16 +47,16 @@ func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
 // The standby has missed a write, so it still holds the first loss, under another ID than the leader has told.
 func TestAStandbyWithAnOldLossKeepsALaterDifference(t *testing.T) {
 	var m memory
-	see := func(paused bool, r roll.Record) roll.Dropped {
+	see := func(paused bool, r rollout.Record) rollout.Dropped {
 		o := roll.Observed{Record: r, Paused: paused}
 		o.Set.UID, o.Now = "u", noon
 		return m.update(&appsv1.StatefulSet{}, o)
 	}
-	told := roll.Dropped{ID: "of the leader"}
-	see(true, roll.Record{UID: "u", Seq: 5, Target: "a"})
-	see(false, roll.Record{})
-	see(false, roll.Record{UID: "u", Seq: 7, Target: "a", Dropped: told, Mismatch: roll.Mismatch{Confirmed: true}})
-	if got := see(false, roll.Record{}); !got.Mismatch.Confirmed {
+	told := rollout.Dropped{ID: "of the leader"}
+	see(true, rollout.Record{UID: "u", Seq: 5, Target: "a"})
+	see(false, rollout.Record{})
+	see(false, rollout.Record{UID: "u", Seq: 7, Target: "a", Dropped: told, Mismatch: rollout.Mismatch{Confirmed: true}})
+	if got := see(false, rollout.Record{}); !got.Mismatch.Confirmed {
 		t.Errorf("after the second loss, it would tell %+v", got)
 	}
 }

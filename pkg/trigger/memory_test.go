@@ -14,6 +14,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -38,7 +40,7 @@ func TestAPauseThatAToolDropsStillHoldsTheRollout(t *testing.T) {
 				f.sets = f.sets[:1]
 				s := f.sets[0]
 				f.runFor(5 * time.Second)
-				s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+				s.StatefulSet.Annotations[keys.AnnotationPaused] = "true"
 				s.newTemplate()
 				f.runFor(5 * time.Second)
 				pods := maps.Clone(s.Pods)
@@ -53,13 +55,13 @@ func TestAPauseThatAToolDropsStillHoldsTheRollout(t *testing.T) {
 						pod.OwnerReferences[0].UID = s.StatefulSet.UID
 					}
 				}
-				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != keys.AnnotationConfig })
 				s.Touch()
 				if leaseMoves := seed%3 == 0; leaseMoves {
 					f.leader, f.standby = f.standby, f.leader
 				}
 				f.runFor(time.Minute)
-				if !maps.Equal(pods, s.Pods) || s.annotation(events.AnnotationReason) != "RecordLost" || s.annotation(events.AnnotationHaltID) == "" {
+				if !maps.Equal(pods, s.Pods) || s.annotation(keys.AnnotationReason) != "RecordLost" || s.annotation(keys.AnnotationHaltID) == "" {
 					f.fail("the rollout goes on")
 				}
 				sent := len(f.seen)
@@ -110,10 +112,10 @@ func TestAnnotationsThatAToolKeepsDroppingAreWrittenLessOftenAndReported(t *test
 		s, drops, isReported := f.sets[0], 0, false
 		for range 200 {
 			f.runFor(3 * time.Second)
-			if s.annotation(events.AnnotationRollout) == "" {
+			if s.annotation(keys.AnnotationRollout) == "" {
 				continue
 			}
-			maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+			maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != keys.AnnotationConfig })
 			s.Touch()
 			drops++
 		}
@@ -145,7 +147,7 @@ func TestAStandbyTellsNoLossThatWasDealtWith(t *testing.T) {
 				f.sets = f.sets[:1]
 				s := f.sets[0]
 				f.runFor(5 * time.Second)
-				s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+				s.StatefulSet.Annotations[keys.AnnotationPaused] = "true"
 				s.Touch()
 				f.runFor(5 * time.Second)
 				standby := f.standby
@@ -155,7 +157,7 @@ func TestAStandbyTellsNoLossThatWasDealtWith(t *testing.T) {
 				s.newTemplate()
 				f.runFor(5 * time.Second)
 				f.standby = standby
-				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != keys.AnnotationConfig })
 				s.Touch()
 				if c.noticesLater {
 					s.cached = s.StatefulSet.DeepCopy()
@@ -163,17 +165,17 @@ func TestAStandbyTellsNoLossThatWasDealtWith(t *testing.T) {
 					s.Touch()
 				}
 				f.runFor(time.Minute)
-				s.StatefulSet.Annotations[events.AnnotationResume] = s.annotation(events.AnnotationHaltID)
+				s.StatefulSet.Annotations[keys.AnnotationResume] = s.annotation(keys.AnnotationHaltID)
 				s.Touch()
 				if f.runFor(5 * time.Minute); !s.finished() || len(s.warnings) != 1 {
-					t.Fatalf("set-up: %s; the Warnings: %q", s.annotation(events.AnnotationMessage), s.warnings)
+					t.Fatalf("set-up: %s; the Warnings: %q", s.annotation(keys.AnnotationMessage), s.warnings)
 				}
 				time.Sleep(c.takesOverIn)
 				s.newTemplate()
 				f.runFor(fleetTick)
 				f.leader, f.standby = f.standby, f.leader
 				if f.runFor(time.Minute); len(s.warnings) > 1 || !s.finished() {
-					t.Errorf("%s; the Warnings: %q", s.annotation(events.AnnotationMessage), s.warnings[1:])
+					t.Errorf("%s; the Warnings: %q", s.annotation(keys.AnnotationMessage), s.warnings[1:])
 				}
 			})
 		})
@@ -187,16 +189,16 @@ func TestADroppedPauseOutlastsAFunctionThatIsDown(t *testing.T) {
 		f.sets = f.sets[:1]
 		s := f.sets[0]
 		f.runFor(5 * time.Second)
-		s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+		s.StatefulSet.Annotations[keys.AnnotationPaused] = "true"
 		s.newTemplate()
 		f.runFor(5 * time.Second)
-		maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+		maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != keys.AnnotationConfig })
 		for range 3 {
 			s.Touch()
 			f.updateCache(s)
 			time.Sleep(24 * time.Hour)
 		}
-		if f.runFor(time.Minute); s.annotation(events.AnnotationReason) != "RecordLost" {
+		if f.runFor(time.Minute); s.annotation(keys.AnnotationReason) != "RecordLost" {
 			f.fail("the rollout goes on")
 		}
 	})
@@ -205,12 +207,12 @@ func TestADroppedPauseOutlastsAFunctionThatIsDown(t *testing.T) {
 // The record that the function writes after a loss has the sequence number 1, and so has the one after the next loss.
 func TestASecondLossIsToldAlthoughTheCacheHasSkippedIt(t *testing.T) {
 	var m memory
-	o := roll.Observed{Paused: true, Record: roll.Record{UID: "set", Seq: 1, Dropped: roll.Dropped{ID: "first loss"}}}
+	o := roll.Observed{Paused: true, Record: rollout.Record{UID: "set", Seq: 1, Dropped: rollout.Dropped{ID: "first loss"}}}
 	o.Set.UID = "set"
 	if told := m.update(&appsv1.StatefulSet{}, o); told.ID != "" {
 		t.Fatalf("nothing is lost yet: %+v", told)
 	}
-	o.Paused, o.Record.Dropped = false, roll.Dropped{}
+	o.Paused, o.Record.Dropped = false, rollout.Dropped{}
 	if told := m.update(&appsv1.StatefulSet{}, o); !told.Paused {
 		t.Errorf("the pause is forgotten: %+v", told)
 	}

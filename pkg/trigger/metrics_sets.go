@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -162,8 +163,8 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 		show(divergedGauge, secondsSince(state.metrics.divergedSince, now))
 		show(haltedGauge, boolValue(state.metrics.halted))
 		show(blockedGauge, boolValue(state.metrics.blocked))
-		unapproved := state.awaitsApproval || state.metrics.reason == string(roll.ReasonNotApproved)
-		show(waitingGauge, boolValue(t.holds[key] != roll.Hold{} || unapproved || state.scheduled))
+		unapproved := state.awaitsApproval || state.metrics.reason == string(rollout.ReasonNotApproved)
+		show(waitingGauge, boolValue(t.holds[key] != rollout.Hold{} || unapproved || state.scheduled))
 		show(progressGauge, float64(state.metrics.lastProgressAt.UnixMilli())/1000)
 		show(movesGauge, float64(state.metrics.moves))
 		show(reasonGauge, 1, state.metrics.reason)

@@ -11,8 +11,9 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // noSuchMetric is the result of metricValue if no metric has these labels.
@@ -55,19 +56,19 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		}
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"unguarded":[{"index":2,"at":"1970-01-01T00:01:00Z"}],"moves":2}`)
-			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-7", "template2"
-			set.Annotations[events.AnnotationReason] = "PodBroken"
+			setPhaseAndRecord(set, rollout.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"unguarded":[{"index":2,"at":"1970-01-01T00:01:00Z"}],"moves":2}`)
+			set.Annotations[keys.AnnotationHaltID], set.Annotations[keys.AnnotationHaltedRevision] = "template2-7", "template2"
+			set.Annotations[keys.AnnotationReason] = "PodBroken"
 			*set.Spec.UpdateStrategy.RollingUpdate.Partition = 2
 		})
 		sim.changeByUser("prod/blocked", func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/blocked","seq":3,"target":"template2","blockedBy":["CaughtUp","ReadyLongEnough"]}`)
+			setPhaseAndRecord(set, rollout.PhaseBlocked, `{"uid":"prod/blocked","seq":3,"target":"template2","blockedBy":["CaughtUp","ReadyLongEnough"]}`)
 		})
 		sim.changeByUser("prod/unapproved", func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/unapproved","seq":3,"target":"template2"}`)
-			set.Annotations[events.AnnotationApproved], set.Annotations[events.AnnotationReason] = "none", string(roll.ReasonNotApproved)
+			setPhaseAndRecord(set, rollout.PhasePaused, `{"uid":"prod/unapproved","seq":3,"target":"template2"}`)
+			set.Annotations[keys.AnnotationApproved], set.Annotations[keys.AnnotationReason] = "none", string(rollout.ReasonNotApproved)
 		})
 		sim.changeByUser("prod/strange", func(set *appsv1.StatefulSet) { setPhaseAndRecord(set, "not a phase\n", `{}`) })
 		time.Sleep(90 * time.Second)
@@ -77,8 +78,8 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			labels []string
 			want   float64
 		}{
-			{"etcdroll_set_phase", []string{"etcd", string(roll.PhaseHalted)}, 1},
-			{"etcdroll_set_phase", []string{"idle", string(roll.PhaseConverged)}, 1},
+			{"etcdroll_set_phase", []string{"etcd", string(rollout.PhaseHalted)}, 1},
+			{"etcdroll_set_phase", []string{"idle", string(rollout.PhaseConverged)}, 1},
 			{"etcdroll_set_phase", []string{"strange", "Other"}, 1},
 			{"etcdroll_set_outdated_pods", []string{"etcd"}, 3},
 			{"etcdroll_set_outdated_pods", []string{"idle"}, noSuchMetric},

@@ -91,9 +91,9 @@ func (t *Trigger) takeUp(ctx context.Context, c *Cache, n *watchedNamespace, syn
 // unseenRollouts returns a rollout for each namespace that is not served. The trigger cannot tell a deleted namespace
 // from a forbidden one with an unfinished rollout, so it assumes one in the default wave. That one is stuck and comes
 // last, so it takes no place of the limit, and the holds of later waves name it.
-func (t *Trigger) unseenRollouts() (rollouts []*rollout) {
+func (t *Trigger) unseenRollouts() (rollouts []*trackedRollout) {
 	for _, namespace := range t.unserved() {
-		rollouts = append(rollouts, &rollout{key: roll.UnseenSetsIn(namespace), unfinished: true, stuck: true, priority: math.MinInt})
+		rollouts = append(rollouts, &trackedRollout{key: roll.UnseenSetsIn(namespace), unfinished: true, stuck: true, priority: math.MinInt})
 	}
 	return rollouts
 }

@@ -14,6 +14,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -94,7 +95,7 @@ func (w *twoTeams) put(key, wave, revision string) {
 		w.api.put("pods", pod)
 	}
 	w.api.put("statefulsets", newStatefulSet(name, func(set *appsv1.StatefulSet) {
-		set.Namespace, set.Annotations[events.AnnotationWave] = namespace, wave
+		set.Namespace, set.Annotations[keys.AnnotationWave] = namespace, wave
 	}))
 }
 
@@ -163,7 +164,7 @@ func TestATriggerStartsWithoutADeletedNamespaceAndGuardsTheOthers(t *testing.T) 
 	})
 	eviction := evictionOf("etcd-0")
 	eviction.DryRun = new(true)
-	if got := postReview(t, w.options.ListenEvictions, eviction); !slices.Contains(got.Warnings, events.EvictionReviewed) {
+	if got := postReview(t, w.options.ListenEvictions, eviction); !slices.Contains(got.Warnings, keys.EvictionReviewed) {
 		t.Errorf("the eviction was not reviewed: %+v", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/server"
@@ -56,7 +57,7 @@ func ParseOptions(args []string, getenv func(string) string, stdout io.Writer) (
 func (o *Options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.Sink.URL, "sink", "", "`URL` that events are posted to, http or https: the function, or a broker's ingress")
 	f.DurationVar(&o.Sink.TryTimeout, "try-timeout", events.DefaultTryTimeout, "deadline of one POST to the sink")
-	f.StringVar(&o.Authentication, "authentication", events.AuthenticationServiceAccount, "the same `value` as in the function's flag --authentication: serviceaccount, or none if the function accepts events from anybody")
+	f.StringVar(&o.Authentication, "authentication", keys.AuthenticationServiceAccount, "the same `value` as in the function's flag --authentication: serviceaccount, or none if the function accepts events from anybody")
 	f.StringVar(&o.Sink.TokenPath, "token-file", events.TokenPath, "`file` with the ServiceAccount token that is sent with each event; it may be renewed at any time")
 	f.StringVar(&o.Kubeconfig, "kubeconfig", "", "`file` with the API server's address and credentials (default: the pod's own service account)")
 	f.Func("namespaces", "comma-separated `list` of namespaces to watch (default: all)", func(s string) error {
@@ -67,8 +68,8 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.Listen, "listen", ":8080", "`address` of /healthz, /readyz and /metrics")
 	f.StringVar(&o.ListenEvictions, "listen-evictions", "", "`address` of the webhook that reviews evictions, https; it needs the objects in config/components/evictions (default: no webhook)")
 	f.IntVar(&o.Workers, "workers", 8, "how many events are sent at the same time")
-	f.IntVar(&o.Limits.MaxRolling, "max-rolling", 0, "how many rollouts may run at the same time, 0 for any number; they start in the order of the annotations "+events.AnnotationWave+" and "+events.AnnotationPriority+", then of their waiting time")
-	f.BoolVar(&o.Limits.RequireApproval, "require-approval", false, "start a rollout only when the annotation "+events.AnnotationApproved+" of the StatefulSet contains its status.updateRevision")
+	f.IntVar(&o.Limits.MaxRolling, "max-rolling", 0, "how many rollouts may run at the same time, 0 for any number; they start in the order of the annotations "+keys.AnnotationWave+" and "+keys.AnnotationPriority+", then of their waiting time")
+	f.BoolVar(&o.Limits.RequireApproval, "require-approval", false, "start a rollout only when the annotation "+keys.AnnotationApproved+" of the StatefulSet contains its status.updateRevision")
 	f.DurationVar(&o.SyncTimeout, "sync-timeout", 30*time.Second, "exit if the caches of a namespace are not filled by then; if a proxy in front of the API server delays watches, try KUBE_FEATURE_WatchListClient=false")
 	f.BoolVar(&o.LeaderElect, "leader-elect", true, "send events only while holding a Lease, so that several replicas can run")
 	f.StringVar(&o.LeaseNamespace, "lease-namespace", "", "`namespace` of the Lease (default: the pod's own)")
@@ -79,7 +80,7 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 // validate returns an error that names the first invalid option.
 func (o *Options) validate() error {
 	switch {
-	case o.Authentication != events.AuthenticationServiceAccount && o.Authentication != events.AuthenticationNone:
+	case o.Authentication != keys.AuthenticationServiceAccount && o.Authentication != keys.AuthenticationNone:
 		return fmt.Errorf("--authentication must be serviceaccount or none, not %q", o.Authentication)
 	case o.LogLevel < slog.LevelDebug: // the Kubernetes client would log whole objects
 		return errors.New("--log-level must be debug, info, warn or error")

@@ -21,6 +21,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -103,7 +104,7 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 }
 
 func (f *fleet) newTrigger() *Trigger {
-	options := Options{Limits: Limits{MaxRolling: f.limit}, Authentication: events.AuthenticationServiceAccount}
+	options := Options{Limits: Limits{MaxRolling: f.limit}, Authentication: keys.AuthenticationServiceAccount}
 	trigger := New(f, f, options, &Health{}, NewMetrics(), slog.New(slog.DiscardHandler))
 	for _, s := range f.sets {
 		trigger.Changed(s.target.String(), byOthers)
@@ -129,8 +130,8 @@ func (f *fleet) fail(format string, args ...any) {
 
 // judgeWrite knows whose turn it is only from the pods, and from the phases that people see.
 func (f *fleet) judgeWrite(s *fleetSet, restartsMember bool) {
-	phase := s.annotation(events.AnnotationPhase)
-	f.log("  %s is %s: %s", s.target, phase, s.annotation(events.AnnotationMessage))
+	phase := s.annotation(keys.AnnotationPhase)
+	f.log("  %s is %s: %s", s.target, phase, s.annotation(keys.AnnotationMessage))
 	if phase == "Converged" || phase == "Halted" || phase == "Pending" {
 		s.rolls = false
 	}
@@ -173,9 +174,9 @@ func (f *fleet) runUntilFinished() {
 
 // answerHalt is a person who ends a halt after a while, and tries again if nothing happens.
 func (f *fleet) answerHalt(s *fleetSet) {
-	id := s.annotation(events.AnnotationHaltID)
+	id := s.annotation(keys.AnnotationHaltID)
 	switch {
-	case id == "" || s.annotation(events.AnnotationHaltedRevision) != s.StatefulSet.Status.UpdateRevision:
+	case id == "" || s.annotation(keys.AnnotationHaltedRevision) != s.StatefulSet.Status.UpdateRevision:
 		s.resumeAt = time.Time{}
 	case s.resumeAt.IsZero():
 		s.resumeAt = f.within(8 * time.Second).Add(3 * time.Second)
@@ -186,7 +187,7 @@ func (f *fleet) answerHalt(s *fleetSet) {
 			s.newTemplate()
 		case 1:
 			f.log("%s is resumed by the annotation", s.target)
-			s.StatefulSet.Annotations[events.AnnotationResume] = id
+			s.StatefulSet.Annotations[keys.AnnotationResume] = id
 			s.Touch()
 		default:
 			f.post(f.pack(events.NewResume(s.target, id, time.Now())))

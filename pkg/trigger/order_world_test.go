@@ -18,10 +18,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
@@ -50,19 +52,19 @@ func newFleetSet(f *fleet, namespace string, wave int) *fleetSet {
 	s := &fleetSet{Cluster: observetest.New(fleetMembers), fleet: f, wave: wave}
 	s.target = events.Target{Namespace: namespace, Name: s.StatefulSet.Name}
 	s.StatefulSet.Namespace = namespace
-	s.StatefulSet.Annotations[events.AnnotationWave] = fmt.Sprint(wave)
-	s.StatefulSet.Annotations[events.AnnotationConfig] = "settings"
+	s.StatefulSet.Annotations[keys.AnnotationWave] = fmt.Sprint(wave)
+	s.StatefulSet.Annotations[keys.AnnotationConfig] = "settings"
 	s.ConfigMaps["settings"] = &corev1.ConfigMap{Data: map[string]string{
 		"config.yaml": "{cooldownSeconds: 1, readyTimeoutSeconds: 8, rehearse: false,\n" +
 			"gates: {othersReachable: {dnsCacheSeconds: 1, reconnectSeconds: 1}}}",
 	}}
 	for name := range s.Pods {
-		s.createPod(name, observetest.OldRevision, time.Now().Add(-time.Hour))
+		s.createPod(name, fixture.OldRevision, time.Now().Add(-time.Hour))
 	}
 	quiet := slog.New(slog.DiscardHandler)
 	s.handler = &fn.Handler{
 		Observer: observe.Observer{
-			API: s, NewEtcdAPI: func(guard.Limits) members.API { return s }, Clock: time.Now, Log: quiet,
+			API: s, NewEtcdAPI: func(snapshot.Limits) members.API { return s }, Clock: time.Now, Log: quiet,
 		},
 		Actor: fn.Actor{API: s}, Namespaces: fn.Namespaces{All: true}, Senders: fn.AllowedSenders{Anyone: true},
 		MaxWait: 400 * time.Millisecond, Clock: time.Now, Log: quiet,
@@ -78,7 +80,7 @@ func (s *fleetSet) partition() int {
 
 func (s *fleetSet) hasOldPod() bool {
 	for _, pod := range s.Pods {
-		if pod.Labels[events.PodRevisionLabel] != s.StatefulSet.Status.UpdateRevision {
+		if pod.Labels[keys.PodRevisionLabel] != s.StatefulSet.Status.UpdateRevision {
 			return true
 		}
 	}
@@ -86,7 +88,7 @@ func (s *fleetSet) hasOldPod() bool {
 }
 
 func (s *fleetSet) finished() bool {
-	return !s.hasOldPod() && s.annotation(events.AnnotationConvergedRevision) == s.StatefulSet.Status.UpdateRevision
+	return !s.hasOldPod() && s.annotation(keys.AnnotationConvergedRevision) == s.StatefulSet.Status.UpdateRevision
 }
 
 // version changes with each write of the function and with each template.
@@ -101,7 +103,7 @@ func (s *fleetSet) newTemplate() {
 }
 
 func (s *fleetSet) createPod(name, revision string, at time.Time) {
-	pod, since := observetest.Pod(name, revision), metav1.NewTime(at.Truncate(time.Second))
+	pod, since := fixture.Pod(name, revision), metav1.NewTime(at.Truncate(time.Second))
 	pod.Namespace, pod.UID, pod.CreationTimestamp = s.target.Namespace, types.UID(name+revision), since
 	pod.Status.Conditions[0].LastTransitionTime = since
 	pod.Status.ContainerStatuses[0].State.Running.StartedAt = since
@@ -120,11 +122,11 @@ func (s *fleetSet) runKubernetes() {
 	set := s.StatefulSet
 	status := set.Status
 	status.ObservedGeneration, status.ReadyReplicas = set.Generation, fleetMembers
-	s.slowPod = s.slowPod && s.annotation(events.AnnotationHaltID) == ""
+	s.slowPod = s.slowPod && s.annotation(keys.AnnotationHaltID) == ""
 	for i := range fleetMembers {
 		name := fmt.Sprint("etcd-", i)
 		switch pod := s.Pods[name]; {
-		case i >= s.partition() && pod.Labels[events.PodRevisionLabel] != status.UpdateRevision:
+		case i >= s.partition() && pod.Labels[keys.PodRevisionLabel] != status.UpdateRevision:
 			s.createPod(name, status.UpdateRevision, time.Now())
 			s.setReady(name, corev1.ConditionFalse)
 			s.Members[i].Reached, s.slowPod = false, s.fleet.fault(0.15)
@@ -183,7 +185,7 @@ func (s *fleetSet) PatchSet(_ context.Context, _, name string, p patch.Patch) er
 }
 
 func (s *fleetSet) DeletePod(context.Context, string, string, fn.PodIdentity) error {
-	return observetest.Forbidden("pods")
+	return fixture.Forbidden("pods")
 }
 
 func (s *fleetSet) RecordEvent(_ context.Context, e *eventsv1.Event) error {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -28,14 +29,14 @@ type pace struct {
 
 // noteEvent remembers for which state the trigger sends an event now.
 func (p *pace) noteEvent(o roll.Observed, d roll.Decision) {
-	p.tooEarly = d.Reason == roll.ReasonStatusStale && !o.Running()
-	if d.Step == roll.StepLock {
+	p.tooEarly = d.Reason == rollout.ReasonStatusStale && !o.Running()
+	if d.Step == rollout.StepLock {
 		p.lockAskedFor = o.Set.Generation
 	}
 }
 
 func (p *pace) isNewLock(o roll.Observed, d roll.Decision) bool {
-	return d.Step == roll.StepLock && p.lockAskedFor != o.Set.Generation
+	return d.Step == rollout.StepLock && p.lockAskedFor != o.Set.Generation
 }
 
 // setExpiry lets a busy roll-fn skip a new event that arrives after its pause. This is only for a check that the trigger

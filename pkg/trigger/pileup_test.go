@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -120,7 +121,7 @@ func newCrowd(t *testing.T, seed uint64, sets int, slowestCheck time.Duration) *
 	}
 	quiet := slog.New(slog.DiscardHandler)
 	c.broker = fakebroker.WithFunction(c, func(set string) members.API { return c.sets[set] }, quiet)
-	c.trigger = New(c, c, Options{Authentication: events.AuthenticationServiceAccount}, &Health{}, NewMetrics(), quiet)
+	c.trigger = New(c, c, Options{Authentication: keys.AuthenticationServiceAccount}, &Health{}, NewMetrics(), quiet)
 	return c
 }
 
@@ -151,7 +152,7 @@ func (c *crowd) runKubernetes(s *crowdSet) {
 			s.newPodAt = time.Now()
 		}
 		s.cached, s.cachedPods = s.StatefulSet.DeepCopy(), maps.Clone(s.Pods)
-		after, finished, message := s.cached, s.finished(), s.annotation(events.AnnotationMessage)
+		after, finished, message := s.cached, s.finished(), s.annotation(keys.AnnotationMessage)
 		s.Mu.Unlock()
 		if podsChanged {
 			c.trigger.Changed(key, byOthers)

@@ -3,6 +3,7 @@ package trigger
 import (
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -36,7 +37,7 @@ func (q *quiet) until(lastSent time.Time) time.Time {
 // Ready. The cache shows each end of this state.
 func awaitsPod(o roll.Observed, d roll.Decision, ready int) bool {
 	step := o.Record.Step
-	if step == nil || step.Kind != roll.StepReplace || step.Target != o.Set.UpdateRevision || d.Write != nil || d.WatchesPods {
+	if step == nil || step.Kind != rollout.StepReplace || step.Target != o.Set.UpdateRevision || d.Write != nil || d.WatchesPods {
 		return false
 	}
 	if pod := o.Pod(step.Index); !pod.Missing() {

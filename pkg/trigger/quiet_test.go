@@ -8,9 +8,10 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
@@ -19,7 +20,7 @@ func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
 		"another pod fails":      func(_ *simulation, set *appsv1.StatefulSet) { set.Status.ReadyReplicas = 1 },
 		"the template changes":   func(_ *simulation, set *appsv1.StatefulSet) { changeTemplate(set) },
 		"the lock is open":       func(_ *simulation, set *appsv1.StatefulSet) { *set.Spec.UpdateStrategy.RollingUpdate.Partition = 2 },
-		"a person pauses":        func(_ *simulation, set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" },
+		"a person pauses":        func(_ *simulation, set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" },
 		"the old pod still runs": func(sim *simulation, _ *appsv1.StatefulSet) { sim.pods[etcdSet+"-2"] = "template1" },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -35,11 +36,11 @@ func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
 				sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 					changeTemplate(set)
 					set.Status.ReadyReplicas, sim.pods[etcdSet+"-2"] = 2, "template2"
-					record, _ := stored.EncodeRecord(roll.Record{
-						UID: etcdSet, Seq: 1, Target: "template2", Pods: map[int]roll.PodRecord{2: {Began: time.Now()}},
-						Step: &roll.Step{Kind: roll.StepReplace, Index: 2, PodUID: set.Name + "-2template1", Target: "template2", Partition: 2, Started: time.Now()},
+					record, _ := stored.EncodeRecord(rollout.Record{
+						UID: etcdSet, Seq: 1, Target: "template2", Pods: map[int]rollout.PodRecord{2: {Began: time.Now()}},
+						Step: &rollout.Step{Kind: rollout.StepReplace, Index: 2, PodUID: set.Name + "-2template1", Target: "template2", Partition: 2, Started: time.Now()},
 					})
-					setPhaseAndRecord(set, roll.PhaseRolling, record)
+					setPhaseAndRecord(set, rollout.PhaseRolling, record)
 				})
 				time.Sleep(12 * time.Second)
 				sim.wantSendTimes(t, etcdSet, seconds(0, 5, 10)...)

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/server"
@@ -99,7 +100,7 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 func New(store Store, sink Poster, options Options, health *Health, metrics *Metrics, log *slog.Logger) *Trigger {
 	t := &Trigger{
 		Store: store, Sink: sink, Limits: options.Limits, Health: health, Metrics: metrics, Log: log, Spans: options.Spans,
-		Unauthenticated: options.Authentication == events.AuthenticationNone,
+		Unauthenticated: options.Authentication == keys.AuthenticationNone,
 		queue:           &leaderQueue{TypedDelayingInterface: workqueue.NewTypedDelayingQueue[string]()},
 		delay:           workqueue.NewTypedItemExponentialFailureRateLimiter[string](firstDelay, maxDelay),
 		states:          map[string]*setState{},

@@ -19,7 +19,7 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -306,7 +306,7 @@ func TestATriggerReviewsEvictionsUntilItEnds(t *testing.T) {
 	function := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		time.Sleep(time.Second) // the leadership moves first
 		api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) {
-			set.Annotations[events.AnnotationRollout] = recordWithPermission("uid-etcd", "etcd-2-new", "review-1")
+			set.Annotations[keys.AnnotationRollout] = recordWithPermission("uid-etcd", "etcd-2-new", "review-1")
 		}))
 		w.WriteHeader(http.StatusAccepted)
 	}))

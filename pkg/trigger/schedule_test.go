@@ -10,16 +10,17 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // waitForWindow writes what roll-fn writes if the window closes after the first member.
 func (sim *simulation) waitForWindow(key string, opens time.Duration) {
 	sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
-		setPhaseAndRecord(set, roll.PhasePending, fmt.Sprintf(`{"uid":%q,"seq":2,"target":"template2","gatesPassed":true,"pods":{"2":{"began":"2000-01-01T00:00:00Z"}},"waitsUntil":%q}`,
+		setPhaseAndRecord(set, rollout.PhasePending, fmt.Sprintf(`{"uid":%q,"seq":2,"target":"template2","gatesPassed":true,"pods":{"2":{"began":"2000-01-01T00:00:00Z"}},"waitsUntil":%q}`,
 			key, sim.began.Add(opens).Format(time.RFC3339)))
-		set.Annotations[events.AnnotationReason] = string(roll.ReasonWaitingForWindow)
+		set.Annotations[keys.AnnotationReason] = string(rollout.ReasonWaitingForWindow)
 	})
 }
 

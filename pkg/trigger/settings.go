@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // While a rollout stands still, the function gets no events, so it does not see that its settings have changed. Asking
@@ -100,10 +100,10 @@ func (t *Trigger) unfinishedRollouts() (keys []string) {
 // rereadSettings leaves out a rollout that runs or is blocked, because that one gets an event every minute anyway.
 func (t *Trigger) rereadSettings(ctx context.Context, reader settingsReader, key string, settings *followedSettings) {
 	set, observed, found := t.Store.Observe(key, time.Now())
-	if !found || !observed.StandsStill() || set.Annotations[events.AnnotationConfig] == "" {
+	if !found || !observed.StandsStill() || set.Annotations[keys.AnnotationConfig] == "" {
 		return
 	}
-	isNew, err := settings.reread(ctx, reader, set.Namespace, set.Annotations[events.AnnotationConfig])
+	isNew, err := settings.reread(ctx, reader, set.Namespace, set.Annotations[keys.AnnotationConfig])
 	if err != nil {
 		t.Log.Debug("the settings were not read", "set", key, "error", err)
 	}

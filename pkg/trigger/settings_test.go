@@ -15,8 +15,9 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // configMaps is the simulation's one ConfigMap.
@@ -60,7 +61,7 @@ func (sim *simulation) withSettings(readable bool) {
 		return events.Response{Status: http.StatusOK}, nil
 	}
 	sim.addConverged("prod/a")
-	sim.changeByUser("prod/a", func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationConfig] = "roll" })
+	sim.changeByUser("prod/a", func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationConfig] = "roll" })
 }
 
 var standstills = map[string]func(*simulation){
@@ -71,9 +72,9 @@ var standstills = map[string]func(*simulation){
 	"a pause": func(sim *simulation) {
 		sim.changeByUser("prod/a", changeTemplate)
 		sim.changeByRollFn("prod/a", func(set *appsv1.StatefulSet) {
-			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/a","seq":2,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
-			set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationReason] = "true", string(roll.ReasonPaused)
-			delete(set.Annotations, events.AnnotationConvergedRevision)
+			setPhaseAndRecord(set, rollout.PhasePaused, `{"uid":"prod/a","seq":2,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
+			set.Annotations[keys.AnnotationPaused], set.Annotations[keys.AnnotationReason] = "true", string(rollout.ReasonPaused)
+			delete(set.Annotations, keys.AnnotationConvergedRevision)
 		})
 	},
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -62,10 +63,10 @@ func TestARolloutWaitsForItsTurnHoweverItsHaltEnds(t *testing.T) {
 	const record = `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}`
 	for name, endHalt := range map[string]func(*appsv1.StatefulSet){
 		"by a new template": changeTemplate,
-		"by the annotation": func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationResume] = "template2-2" },
+		"by the annotation": func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationResume] = "template2-2" },
 		"by an event": func(set *appsv1.StatefulSet) {
 			setPhaseAndRecord(set, "Rolling", record+`,"needsTurn":true}`)
-			delete(set.Annotations, events.AnnotationHaltID)
+			delete(set.Annotations, keys.AnnotationHaltID)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,7 +78,7 @@ func TestARolloutWaitsForItsTurnHoweverItsHaltEnds(t *testing.T) {
 				sim.changeByRollFn("prod/a", func(set *appsv1.StatefulSet) {
 					changeTemplate(set)
 					setPhaseAndRecord(set, "Halted", record+`}`)
-					set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-2", "template2"
+					set.Annotations[keys.AnnotationHaltID], set.Annotations[keys.AnnotationHaltedRevision] = "template2-2", "template2"
 				})
 				sim.changeByUser("prod/a", endHalt)
 				time.Sleep(time.Minute)

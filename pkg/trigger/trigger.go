@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -67,13 +68,13 @@ type Trigger struct {
 	mu       sync.Mutex
 	states   map[string]*setState
 	vanished map[string]vanished
-	deleted  *cache.Expiring      // the memory of each StatefulSet that has left the cache with something at stake
-	holds    map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
+	deleted  *cache.Expiring         // the memory of each StatefulSet that has left the cache with something at stake
+	holds    map[string]rollout.Hold // for each StatefulSet whose rollout waits for another one
 }
 
 // setState is what the trigger remembers about a StatefulSet.
 type setState struct {
-	rollout
+	trackedRollout
 	metrics setMetrics
 	quiet   quiet
 	pace    pace
@@ -141,7 +142,7 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		delete(t.vanished, key)
 	}
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
-	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
+	observed.Intent.Hold = &rollout.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
 	observed.Intent.Dropped = state.memory.update(set, observed)
 	decision = roll.Next(observed)
 	state.quiet.update(awaitsPod(observed, decision, int(set.Status.ReadyReplicas)), observed.Now)
@@ -189,8 +190,8 @@ func (t *Trigger) queueStartable() {
 }
 
 // allRollouts returns the rollouts that share t.Limits, to find out which of them may start.
-func (t *Trigger) allRollouts() []*rollout {
-	rollouts := make([]*rollout, 0, len(t.states))
+func (t *Trigger) allRollouts() []*trackedRollout {
+	rollouts := make([]*trackedRollout, 0, len(t.states))
 	for _, state := range t.states {
 		rollouts = append(rollouts, &state.rollout)
 	}
@@ -262,7 +263,7 @@ func (t *Trigger) takeDueEvent(key string) (*event.Event, roll.Observed) {
 }
 
 // holdOrAllow returns what restricts the rollout. If it waits to start and nothing does, it counts as running from now on.
-func (t *Trigger) holdOrAllow(state *setState, now time.Time) (hold roll.Hold) {
+func (t *Trigger) holdOrAllow(state *setState, now time.Time) (hold rollout.Hold) {
 	if state.waitsToStart() {
 		t.holds = findHolds(t.allRollouts(), t.Limits)
 		if hold = t.holds[state.key]; hold.WaitsFor == "" && !state.awaitsApproval {

@@ -9,8 +9,9 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // etcdSet is the StatefulSet in most tests.
@@ -21,14 +22,14 @@ func TestNoEventIsSentWhileThereIsNothingToDo(t *testing.T) {
 		"converged": func(*appsv1.StatefulSet) {},
 		"halted": func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
-			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-4", "template2"
+			setPhaseAndRecord(set, rollout.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			set.Annotations[keys.AnnotationHaltID], set.Annotations[keys.AnnotationHaltedRevision] = "template2-4", "template2"
 		},
 		"paused": func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
-			delete(set.Annotations, events.AnnotationConvergedRevision)
-			set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationReason] = "true", "Paused"
+			setPhaseAndRecord(set, rollout.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
+			delete(set.Annotations, keys.AnnotationConvergedRevision)
+			set.Annotations[keys.AnnotationPaused], set.Annotations[keys.AnnotationReason] = "true", "Paused"
 		},
 		"being deleted": func(set *appsv1.StatefulSet) { changeTemplate(set); set.DeletionTimestamp = &set.CreationTimestamp },
 	} {
@@ -49,9 +50,9 @@ func TestAHaltAboutAPodCostsOneEventForEachChange(t *testing.T) {
 		sim.addConverged(etcdSet)
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
-			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-4", "template2"
-			set.Annotations[events.AnnotationReason] = string(roll.ReasonUnschedulable)
+			setPhaseAndRecord(set, rollout.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			set.Annotations[keys.AnnotationHaltID], set.Annotations[keys.AnnotationHaltedRevision] = "template2-4", "template2"
+			set.Annotations[keys.AnnotationReason] = string(rollout.ReasonUnschedulable)
 		})
 		time.Sleep(time.Hour)
 		sim.changeByUser(etcdSet, func(*appsv1.StatefulSet) {})
@@ -77,7 +78,7 @@ func TestABlockThatTimeEndsIsCheckedOftenAtFirst(t *testing.T) {
 		sim.addConverged(etcdSet)
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"`+etcdSet+`","seq":2,"target":"template2"}`)
+			setPhaseAndRecord(set, rollout.PhaseBlocked, `{"uid":"`+etcdSet+`","seq":2,"target":"template2"}`)
 		})
 		time.Sleep(250 * time.Second)
 		sim.wantSendTimes(t, etcdSet, seconds(0, 1, 3, 7, 15, 23, 31, 39, 47, 55, 63, 71, 79, 87, 95, 103, 111, 119, 127, 187, 247)...)
@@ -200,7 +201,7 @@ func TestIdleStatefulSetsGetTheAnnotationThatAuthenticationIsOff(t *testing.T) {
 		sim.Unauthenticated = true
 		sim.answer = func(events.Request, event.Event) (events.Response, error) {
 			sim.changeByRollFn(etcdSet, func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationAuthentication] = events.AuthenticationNone
+				set.Annotations[keys.AnnotationAuthentication] = keys.AuthenticationNone
 			})
 			return events.Response{Status: http.StatusOK}, nil
 		}

@@ -20,9 +20,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -57,7 +59,7 @@ func inSimulation(t *testing.T, limits Limits, test func(t *testing.T, sim *simu
 		sim.answer = func(events.Request, event.Event) (events.Response, error) {
 			return events.Response{Status: http.StatusAccepted}, nil
 		}
-		o := Options{Limits: limits, Authentication: events.AuthenticationServiceAccount}
+		o := Options{Limits: limits, Authentication: keys.AuthenticationServiceAccount}
 		sim.Trigger = New(sim, sim, o, &Health{}, NewMetrics(), slog.New(slog.NewTextHandler(io.Discard, nil)))
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan struct{})
@@ -84,7 +86,7 @@ func (sim *simulation) Observe(key string, now time.Time) (*appsv1.StatefulSet, 
 	return set, observe.Read(set, func(name string) *corev1.Pod {
 		revision := sim.pods[set.Namespace+"/"+name]
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-			Namespace: set.Namespace, Name: name, UID: types.UID(name + revision), Labels: map[string]string{events.PodRevisionLabel: revision},
+			Namespace: set.Namespace, Name: name, UID: types.UID(name + revision), Labels: map[string]string{keys.PodRevisionLabel: revision},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))},
 		}}
 	}, now), true
@@ -111,19 +113,19 @@ func (sim *simulation) Send(_ context.Context, e event.Event, _ bool) (events.Re
 func (sim *simulation) writeHold(r events.Request) {
 	key := r.Target.String()
 	_, observed, _ := sim.Observe(key, time.Now())
-	observed.Intent.Hold, observed.Probed = new(roll.Hold(r.Hold)), true
+	observed.Intent.Hold, observed.Probed = new(rollout.Hold(r.Hold)), true
 	for i := range observed.Pods {
 		observed.Pods[i].Ready = true
-		observed.Members = append(observed.Members, guard.Member{Reached: true, Version: "3.6.16"})
+		observed.Members = append(observed.Members, snapshot.Member{Reached: true, Version: "3.6.16"})
 	}
-	observed.Template = guard.Template{Data: guard.Persistent, Grace: time.Minute}
+	observed.Template = snapshot.Template{Data: snapshot.Persistent, Grace: time.Minute}
 	sim.mu.Lock()
 	sim.holds[key] = append(sim.holds[key], r.Hold)
 	sim.mu.Unlock()
 	if write := roll.Next(observed).Write; write != nil {
 		sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
 			maps.Copy(set.Annotations, stored.StatusAnnotations(write.Status))
-			set.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(write.Record)
+			set.Annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(write.Record)
 		})
 	}
 }
@@ -173,7 +175,7 @@ func (sim *simulation) addConverged(key string) {
 	target, _ := events.ParseSubject(key)
 	set := &appsv1.StatefulSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: target.Namespace, Name: target.Name, UID: types.UID(key), Generation: 1,
-			Labels: map[string]string{events.LabelManaged: "true"}, Annotations: map[string]string{}},
+			Labels: map[string]string{keys.LabelManaged: "true"}, Annotations: map[string]string{}},
 		Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3)), UpdateStrategy: appsv1.StatefulSetUpdateStrategy{
 			Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(3))}}},
 		Status: appsv1.StatefulSetStatus{Replicas: 3, ObservedGeneration: 1, CurrentRevision: "template1", UpdateRevision: "template1"},
@@ -191,22 +193,22 @@ func (sim *simulation) finishRollout(key string) {
 		for i := range 3 {
 			sim.pods[fmt.Sprintf("%s-%d", key, i)] = set.Status.UpdateRevision
 		}
-		setPhaseAndRecord(set, roll.PhaseConverged, fmt.Sprintf(`{"uid":%q,"seq":%d,"target":%q,"done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
+		setPhaseAndRecord(set, rollout.PhaseConverged, fmt.Sprintf(`{"uid":%q,"seq":%d,"target":%q,"done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
 			key, len(sim.sent), set.Status.UpdateRevision))
-		set.Annotations[events.AnnotationConvergedRevision] = set.Status.UpdateRevision
+		set.Annotations[keys.AnnotationConvergedRevision] = set.Status.UpdateRevision
 	})
 }
 
 // startRollout writes the annotations that roll-fn writes when it lets Kubernetes replace the first pod.
 func (sim *simulation) startRollout(key string) {
 	sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
-		setPhaseAndRecord(set, roll.PhaseRolling, fmt.Sprintf(`{"uid":%q,"seq":1,"target":%q,"pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`, key, set.Status.UpdateRevision))
+		setPhaseAndRecord(set, rollout.PhaseRolling, fmt.Sprintf(`{"uid":%q,"seq":1,"target":%q,"pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`, key, set.Status.UpdateRevision))
 	})
 }
 
 // setPhaseAndRecord writes the annotations with the phase and the rollout record.
-func setPhaseAndRecord(set *appsv1.StatefulSet, phase roll.Phase, record string) {
-	set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationRollout] = string(phase), record
+func setPhaseAndRecord(set *appsv1.StatefulSet, phase rollout.Phase, record string) {
+	set.Annotations[keys.AnnotationPhase], set.Annotations[keys.AnnotationRollout] = string(phase), record
 }
 
 // changeByRollFn changes a StatefulSet as roll-fn.

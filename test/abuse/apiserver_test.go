@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 const (
@@ -97,7 +97,7 @@ var objects = map[string]any{
 		Data: map[string]string{"config.yaml": "auth:\n  secretName: etcd-auth\n"},
 	},
 	"/api/v1/namespaces/db/secrets/etcd-auth": &corev1.Secret{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "etcd-auth", Annotations: map[string]string{events.AnnotationStatefulSet: "etcd"}},
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "etcd-auth", Annotations: map[string]string{keys.AnnotationStatefulSet: "etcd"}},
 		Data: map[string][]byte{"username": []byte("roller"), "password": []byte(password)},
 	},
 }
@@ -110,10 +110,10 @@ func set(name string, managed bool) *appsv1.StatefulSet {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "db", Name: name, UID: "uid", ResourceVersion: "10", Generation: 3,
 			Annotations: map[string]string{
-				events.AnnotationAuthentication: events.AuthenticationNone,
-				events.AnnotationConfig:         "etcd-settings", events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "AttemptsExhausted",
-				events.AnnotationHaltID: haltID, events.AnnotationHaltedRevision: "etcd-b",
-				events.AnnotationRollout: `{"uid":"uid","seq":9,"target":"etcd-b","generation":3}`,
+				keys.AnnotationAuthentication: keys.AuthenticationNone,
+				keys.AnnotationConfig:         "etcd-settings", keys.AnnotationPhase: string(rollout.PhaseHalted), keys.AnnotationReason: "AttemptsExhausted",
+				keys.AnnotationHaltID: haltID, keys.AnnotationHaltedRevision: "etcd-b",
+				keys.AnnotationRollout: `{"uid":"uid","seq":9,"target":"etcd-b","generation":3}`,
 			},
 		},
 		Spec: appsv1.StatefulSetSpec{
@@ -127,7 +127,7 @@ func set(name string, managed bool) *appsv1.StatefulSet {
 		Status: appsv1.StatefulSetStatus{ObservedGeneration: 3, Replicas: 3, ReadyReplicas: 3, CurrentRevision: "etcd-a", UpdateRevision: "etcd-b"},
 	}
 	if managed {
-		s.Labels = map[string]string{events.LabelManaged: "true"}
+		s.Labels = map[string]string{keys.LabelManaged: "true"}
 	}
 	return s
 }
@@ -150,7 +150,7 @@ func pod(i int) *corev1.Pod {
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "db", Name: fmt.Sprintf("etcd-%d", i), UID: "pod", ResourceVersion: "7", CreationTimestamp: up,
-			Labels:          map[string]string{"app": "etcd", events.PodRevisionLabel: "etcd-a"},
+			Labels:          map[string]string{"app": "etcd", keys.PodRevisionLabel: "etcd-a"},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "etcd", UID: "uid", Controller: &yes}},
 		},
 		Spec: podSpec(),

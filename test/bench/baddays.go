@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/upgrade"
@@ -57,8 +57,8 @@ func crashNewVersion(ctx context.Context, watch *observer.Observer, goodRevision
 // stateAtTheEnd describes a rollout that has not finished.
 func stateAtTheEnd(set observer.SetState) string {
 	text := fmt.Sprintf("not finished after %.0f", badDayLasts.Seconds())
-	if phase := set.Annotations[events.AnnotationPhase]; phase != "" {
-		text += fmt.Sprintf(" (%s, %s)", phase, set.Annotations[events.AnnotationReason])
+	if phase := set.Annotations[keys.AnnotationPhase]; phase != "" {
+		text += fmt.Sprintf(" (%s, %s)", phase, set.Annotations[keys.AnnotationReason])
 	}
 	return text
 }

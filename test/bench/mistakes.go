@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 	"github.com/etcdroll/etcdroll/test/upgrade"
@@ -53,7 +53,7 @@ func (b *bench) addMistake(c *upgrade.Cluster, d day, rollout *upgrade.Rollout, 
 	rollout.Recover = func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 		defer cancel()
-		r.Refusal = c.Observer.Set().Annotations[events.AnnotationMessage]
+		r.Refusal = c.Observer.Set().Annotations[keys.AnnotationMessage]
 		commands, err := b.recover(ctx, c)
 		r.Commands = strings.Join(commands, ", ")
 		return err

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/measure"
 )
@@ -39,10 +39,10 @@ type chart struct {
 
 // refusal is why etcdroll cannot roll out a chart.
 type refusal struct {
-	code   guard.Code // of the finding of adopt
-	cause  string     // the name of a variable, script or field, which adopt and the function must show
-	advice string     // a flag, value or step in what adopt tells people to do
-	wrong  string     // a name that they would show for a similar cause; can be empty
+	code   snapshot.Code // of the finding of adopt
+	cause  string        // the name of a variable, script or field, which adopt and the function must show
+	advice string        // a flag, value or step in what adopt tells people to do
+	wrong  string        // a name that they would show for a similar cause; can be empty
 }
 
 // isShownIn says whether a message names the cause.
@@ -50,23 +50,23 @@ func (r refusal) isShownIn(message string) bool {
 	return strings.Contains(message, r.cause) && (r.wrong == "" || !strings.Contains(message, r.wrong))
 }
 
-var autoTLS = refusal{code: guard.Code(roll.ReasonConfigInvalid), cause: "ETCD_AUTO_TLS", advice: "--cert-file"}
+var autoTLS = refusal{code: snapshot.Code(rollout.ReasonConfigInvalid), cause: "ETCD_AUTO_TLS", advice: "--cert-file"}
 
 // unreadableHook is a preStop hook that runs a script which etcdroll cannot read.
 func unreadableHook(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "#remove-a-harmful-hook"}
+	return refusal{code: snapshot.CodeRestartRisk, cause: script, advice: "#remove-a-harmful-hook"}
 }
 
 // hookWithHiddenData is such a hook in a pod whose data directory etcdroll cannot see. replace-member
 // would refuse that pod, so only a restore removes the hook safely.
 func hookWithHiddenData(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "#restore-a-snapshot"}
+	return refusal{code: snapshot.CodeRestartRisk, cause: script, advice: "#restore-a-snapshot"}
 }
 
 // harmfulHook is a preStop hook whose script etcdroll can read. The message then says what the script
 // does, instead of its name.
 func harmfulHook(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: "preStop", advice: "#remove-a-harmful-hook", wrong: script}
+	return refusal{code: snapshot.CodeRestartRisk, cause: "preStop", advice: "#remove-a-harmful-hook", wrong: script}
 }
 
 // The images for the upgrades. The official one has no shell.
@@ -197,12 +197,12 @@ func (s *testbed) checkRefused() {
 			s.runCommand(command)
 		}
 	}
-	s.runCommand("kubectl -n " + s.Name + " label statefulset etcd " + events.LabelManaged + "=true")
+	s.runCommand("kubectl -n " + s.Name + " label statefulset etcd " + keys.LabelManaged + "=true")
 	s.waitUntil("etcdroll has not locked the StatefulSet", func(v observer.View) bool { return v.Set.Locked() })
 	s.runCommand("kubectl -n " + s.Name + " set env statefulset/etcd CHANGED=yes")
 	s.waitUntil("etcdroll has not refused the rollout", func(v observer.View) bool {
 		templateChanged := v.Set.Generation == v.Set.ObservedGeneration && v.Set.CurrentRevision != v.Set.UpdateRevision
-		return templateChanged && s.refused.isShownIn(v.Set.Annotations[events.AnnotationMessage])
+		return templateChanged && s.refused.isShownIn(v.Set.Annotations[keys.AnnotationMessage])
 	})
 	r, err := s.observer.Report(before)
 	must(s.T, err)
@@ -221,7 +221,7 @@ func (s *testbed) checkRefused() {
 // removeHookAndRollOut follows the advice: it removes the preStop hook from the template, and
 // deletes one pod after the other. After that, etcdroll can roll out changes.
 func (s *testbed) removeHookAndRollOut() {
-	s.runCommand("kubectl -n " + s.Name + " label statefulset etcd " + events.LabelManaged + "-")
+	s.runCommand("kubectl -n " + s.Name + " label statefulset etcd " + keys.LabelManaged + "-")
 	s.runCommand("kubectl -n " + s.Name + ` patch statefulset etcd --type=json -p '[{"op":"remove","path":"/spec/template/spec/containers/0/lifecycle"},{"op":"replace","path":"/spec/updateStrategy","value":{"type":"OnDelete"}}]'`)
 	s.waitUntil("Kubernetes has not processed the new template", func(v observer.View) bool { return v.Set.Generation == v.Set.ObservedGeneration })
 	for i := range s.Replicas {
@@ -242,13 +242,13 @@ type answer struct {
 }
 
 type finding struct {
-	Code                   guard.Code
+	Code                   snapshot.Code
 	Severity, What, Remedy string
 	Commands               []string
 }
 
 // reasonToStop is the finding that says why etcdroll cannot manage the StatefulSet. An empty code matches any.
-func (a answer) reasonToStop(code guard.Code) finding {
+func (a answer) reasonToStop(code snapshot.Code) finding {
 	i := slices.IndexFunc(a.Findings, func(f finding) bool {
 		return (code == "" || f.Code == code) && f.Severity == "stop" && len(f.Commands) == 0
 	})

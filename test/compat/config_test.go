@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 // configured has the value that each config.yaml in testdata gives a setting, under its present name.
@@ -71,7 +71,7 @@ func TestTheConfigOfEachReleaseIsReadWhole(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join("testdata", release, "config.yaml"))
 			must(t, err)
-			set := observetest.StatefulSet(3)
+			set := fixture.StatefulSet(3)
 			set.Spec.Template.Spec.Containers[0].Args = []string{"--listen-client-urls=https://0.0.0.0:12379"}
 			read, problem := settings.Configure(set, string(text), nil)
 			if problem != nil || len(read.Notes) != want.oldNames {

@@ -12,6 +12,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/pkg/trigger"
@@ -30,9 +31,9 @@ func (s oneSet) Observe(string, time.Time) (*appsv1.StatefulSet, roll.Observed, 
 func TestTheTriggerKeepsItsMetrics(t *testing.T) {
 	// Some metrics exist only while they have something to report.
 	set, observed := readState(t, "c3e97f3", "rolling-cooldown")
-	observed.Status.Phase, observed.Status.Unauthenticated = roll.PhaseBlocked, true
+	observed.Status.Phase, observed.Status.Unauthenticated = rollout.PhaseBlocked, true
 	observed.Record.BlockedBy, observed.Record.UnplannedElections = []string{"PodsReady"}, 1
-	observed.Record.Unguarded = []roll.UnguardedRestart{{At: observed.Now}}
+	observed.Record.Unguarded = []rollout.UnguardedRestart{{At: observed.Now}}
 	metrics := trigger.NewMetrics()
 	running := trigger.New(oneSet{set, observed}, nil, trigger.Options{}, &trigger.Health{}, metrics, slog.New(slog.DiscardHandler))
 	running.Changed(set.Namespace+"/"+set.Name, false)

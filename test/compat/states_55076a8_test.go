@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -33,12 +33,12 @@ var renamedSince55076a8 = strings.NewReplacer(
 // translate55076a8 also moves the field last to the history. A finished rollout shows that the cluster has formed.
 func translate55076a8(t *testing.T, annotations map[string]string) {
 	t.Helper()
-	annotations[events.AnnotationReason] = renamedSince55076a8.Replace(annotations[events.AnnotationReason])
-	record := decode[map[string]json.RawMessage](t, renamedSince55076a8.Replace(annotations[events.AnnotationRollout]))
-	annotations[events.AnnotationHistory] = "[" + string(record["last"]) + "]"
+	annotations[keys.AnnotationReason] = renamedSince55076a8.Replace(annotations[keys.AnnotationReason])
+	record := decode[map[string]json.RawMessage](t, renamedSince55076a8.Replace(annotations[keys.AnnotationRollout]))
+	annotations[keys.AnnotationHistory] = "[" + string(record["last"]) + "]"
 	delete(record, "last")
 	record["formed"] = json.RawMessage("true")
 	text, err := json.Marshal(record)
 	must(t, err)
-	annotations[events.AnnotationRollout] = string(text)
+	annotations[keys.AnnotationRollout] = string(text)
 }

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -67,8 +67,8 @@ func TestTheStatesOfF483d313AreReadWhole(t *testing.T) {
 
 // dropBlindSeconds removes the only field that is not read. No later release has used it.
 func dropBlindSeconds(_ *testing.T, annotations map[string]string) {
-	if record, found := annotations[events.AnnotationRollout]; found {
-		annotations[events.AnnotationRollout] = blindSeconds.ReplaceAllString(record, "$1")
+	if record, found := annotations[keys.AnnotationRollout]; found {
+		annotations[keys.AnnotationRollout] = blindSeconds.ReplaceAllString(record, "$1")
 	}
 }
 

@@ -9,33 +9,34 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // meaning is what etcdroll must conclude from a stored state.
 type meaning struct {
-	phase  roll.Phase
+	phase  rollout.Phase
 	halted bool
-	step   roll.StepKind
+	step   rollout.StepKind
 	next   decision
 	late   decision // if nothing has changed after an hour; it shows that a step still has its deadline
 }
 
 type decision struct {
 	Outcome roll.Outcome
-	Reason  roll.Reason
+	Reason  rollout.Reason
 }
 
 // atRest is the meaning of a state in which etcdroll does nothing, however long it lasts.
-func atRest(phase roll.Phase, reason roll.Reason, step roll.StepKind) meaning {
+func atRest(phase rollout.Phase, reason rollout.Reason, step rollout.StepKind) meaning {
 	nothing := decision{roll.Done, reason}
 	return meaning{phase: phase, halted: phase == "Halted", step: step, next: nothing, late: nothing}
 }
 
 // always is the meaning of a state whose decision does not depend on the time.
-func always(phase roll.Phase, step roll.StepKind, outcome roll.Outcome, reason roll.Reason) meaning {
+func always(phase rollout.Phase, step rollout.StepKind, outcome roll.Outcome, reason rollout.Reason) meaning {
 	return meaning{phase: phase, step: step, next: decision{outcome, reason}, late: decision{outcome, reason}}
 }
 
@@ -92,7 +93,7 @@ func checkStates(t *testing.T, version string, states map[string]meaning, transl
 func afterAnchoring(t *testing.T, o roll.Observed) roll.Observed {
 	t.Helper()
 	d := roll.Next(o)
-	if d.Reason != roll.ReasonPartitionHandedBack || d.Write.SetPartition || d.Write.Status != o.Status || d.Effect != (roll.Effect{}) {
+	if d.Reason != rollout.ReasonPartitionHandedBack || d.Write.SetPartition || d.Write.Status != o.Status || d.Effect != (roll.Effect{}) {
 		t.Fatalf("the first step is %+v with %+v", d, d.Write)
 	}
 	if !reflect.DeepEqual(d.Write.Record.History, o.Record.History) {
@@ -107,7 +108,7 @@ func meaningOf(o roll.Observed) meaning {
 	if o.Record.Step != nil {
 		m.step = o.Record.Step.Kind
 	}
-	if m.step == roll.StepAwaitMissingPod { // within the hour, the function notes since when the pod is gone
+	if m.step == rollout.StepAwaitMissingPod { // within the hour, the function notes since when the pod is gone
 		step := *o.Record.Step
 		step.GoneAt, o.Record.Step = o.Now, &step
 	}
@@ -130,8 +131,8 @@ func checkNothingIsLost(t *testing.T, annotations map[string]string, o roll.Obse
 	}
 	record, err := stored.EncodeRecord(o.Record)
 	must(t, err)
-	checkContains(t, "rollout", decode[any](t, record), decode[any](t, annotations[events.AnnotationRollout]))
-	checkContains(t, "history", decode[any](t, stored.EncodeHistory(o.Record.History)), decode[any](t, annotations[events.AnnotationHistory]))
+	checkContains(t, "rollout", decode[any](t, record), decode[any](t, annotations[keys.AnnotationRollout]))
+	checkContains(t, "history", decode[any](t, stored.EncodeHistory(o.Record.History)), decode[any](t, annotations[keys.AnnotationHistory]))
 }
 
 // checkContains compares two JSON values. An object may have gained fields.

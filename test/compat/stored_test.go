@@ -11,8 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -21,8 +22,8 @@ import (
 // storedRecord is what the tests need of a record. It does not use roll.Record, which is under test.
 type storedRecord struct {
 	Started time.Time
-	Cluster guard.ID
-	Members map[int]guard.ID
+	Cluster snapshot.ID
+	Members map[int]snapshot.ID
 	Term    uint64
 	Step    *struct {
 		Index   int32
@@ -35,7 +36,7 @@ type storedRecord struct {
 func readState(t *testing.T, version, name string) (*appsv1.StatefulSet, roll.Observed) {
 	t.Helper()
 	set := readYAML[*appsv1.StatefulSet](t, filepath.Join("testdata", version, "states", name+".yaml"))
-	record := decode[storedRecord](t, set.Annotations[events.AnnotationRollout])
+	record := decode[storedRecord](t, set.Annotations[keys.AnnotationRollout])
 	began := record.Started
 	if record.Step != nil {
 		began = record.Step.Started
@@ -49,24 +50,24 @@ func readState(t *testing.T, version, name string) (*appsv1.StatefulSet, roll.Ob
 // addMembers lets the members of the record answer, if their pods are Ready. The first one leads.
 func addMembers(o *roll.Observed, record storedRecord) {
 	healthy := observetest.New(len(o.Pods))
-	peers := make([]guard.Peer, len(o.Pods))
+	peers := make([]snapshot.Peer, len(o.Pods))
 	for i, pod := range o.Pods {
-		peers[i] = guard.Peer{ID: record.Members[i], Name: o.Set.PodName(i)}
+		peers[i] = snapshot.Peer{ID: record.Members[i], Name: o.Set.PodName(i)}
 		member := *healthy.Members[i]
 		member.ID, member.Cluster, member.Leader, member.Term, member.Peers = record.Members[i], record.Cluster, record.Members[0], record.Term, peers
 		if !pod.Ready {
-			member = observetest.Unreachable()
+			member = fixture.Unreachable()
 		}
 		o.Members = append(o.Members, member)
 	}
-	o.Probed, o.Commit, o.AlarmsRead = true, healthy.Commit, guard.Yes
+	o.Probed, o.Commit, o.AlarmsRead = true, healthy.Commit, snapshot.Yes
 }
 
 // podsOf makes the pods that the status of the StatefulSet counts, by name. They have no address, so nothing can
 // connect to them.
 func podsOf(t *testing.T, set *appsv1.StatefulSet) map[string]*corev1.Pod {
 	t.Helper()
-	record := decode[storedRecord](t, set.Annotations[events.AnnotationRollout])
+	record := decode[storedRecord](t, set.Annotations[keys.AnnotationRollout])
 	step, up := record.Step, metav1.NewTime(record.Started.Add(-time.Hour))
 	firstUpdated := set.Status.Replicas - set.Status.UpdatedReplicas
 	pods := map[string]*corev1.Pod{}
@@ -75,7 +76,7 @@ func podsOf(t *testing.T, set *appsv1.StatefulSet) map[string]*corev1.Pod {
 		if i >= firstUpdated {
 			revision = set.Status.UpdateRevision
 		}
-		pod := observetest.Pod(fmt.Sprintf("%s-%d", set.Name, i), revision)
+		pod := fixture.Pod(fmt.Sprintf("%s-%d", set.Name, i), revision)
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))}
 		pod.Spec, pod.Status.PodIP, pod.Status.PodIPs = set.Spec.Template.Spec, "", nil
 		pod.CreationTimestamp, pod.Status.Conditions[0].LastTransitionTime, pod.Status.ContainerStatuses[0].State.Running.StartedAt = up, up, up

@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestEverySettingIsStillAccepted(t *testing.T) {
@@ -24,7 +25,7 @@ func TestEverySettingIsStillAccepted(t *testing.T) {
 		for _, key := range slices.Backward(strings.Split(path, ".")) {
 			config = "{" + key + ": " + config + "}"
 		}
-		if _, problem := settings.Configure(observetest.StatefulSet(3), config, nil); problem != nil {
+		if _, problem := settings.Configure(fixture.StatefulSet(3), config, nil); problem != nil {
 			return problem
 		}
 		return nil
@@ -33,13 +34,13 @@ func TestEverySettingIsStillAccepted(t *testing.T) {
 
 func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
 	names := slices.AppendSeq([]string{
-		events.LabelManaged, events.AnnotationConfig, events.AnnotationPaused, events.AnnotationRelease, events.AnnotationResume,
-		events.AnnotationOverride, events.AnnotationWave, events.AnnotationPriority, events.AnnotationApproved,
-		events.AnnotationStatefulSet, events.AnnotationRollout, events.AnnotationHistory, events.AnnotationEvictionRefused,
-		events.AnnotationOnlyReviewed, events.AnnotationLastMemberApproved, events.LabelJob, events.LabelCronJob,
-		events.AnnotationRevision, events.AnnotationPod, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite,
-		events.AnnotationReplacing, events.AnnotationWindowWaived,
-	}, maps.Keys(stored.StatusAnnotations(roll.Status{})))
+		keys.LabelManaged, keys.AnnotationConfig, keys.AnnotationPaused, keys.AnnotationRelease, keys.AnnotationResume,
+		keys.AnnotationOverride, keys.AnnotationWave, keys.AnnotationPriority, keys.AnnotationApproved,
+		keys.AnnotationStatefulSet, keys.AnnotationRollout, keys.AnnotationHistory, keys.AnnotationEvictionRefused,
+		keys.AnnotationOnlyReviewed, keys.AnnotationLastMemberApproved, keys.LabelJob, keys.LabelCronJob,
+		keys.AnnotationRevision, keys.AnnotationPod, keys.AnnotationRefusedRevision, keys.AnnotationRefusedDespite,
+		keys.AnnotationReplacing, keys.AnnotationWindowWaived,
+	}, maps.Keys(stored.StatusAnnotations(rollout.Status{})))
 	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
 }
 

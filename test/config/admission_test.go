@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -31,7 +31,7 @@ const (
 	template           = `"template":{"metadata":{"annotations":{"changed":"true"}}}`
 	newTemplate        = `{"spec":{` + template + `}}`
 	scaleUp            = `{"spec":{"replicas":5}}`
-	removeLabel        = `{"metadata":{"labels":{"` + events.LabelManaged + `":null}},"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`
+	removeLabel        = `{"metadata":{"labels":{"` + keys.LabelManaged + `":null}},"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`
 	annotate           = `{"metadata":{"annotations":{"some":"thing"}}}`
 	toOnDelete         = `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}`
 	toUnlocked         = `{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}}}`
@@ -222,8 +222,8 @@ func setsForAdmission() map[string]*appsv1.StatefulSet {
 	}
 	sets["on-delete"].Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
 	*sets["stopped"].Spec.Replicas = 0
-	delete(sets["unmanaged"].Labels, events.LabelManaged)
-	sets["unmanaged-unlocked"].Labels[events.LabelManaged] = "false" // means the same as no label
+	delete(sets["unmanaged"].Labels, keys.LabelManaged)
+	sets["unmanaged-unlocked"].Labels[keys.LabelManaged] = "false" // means the same as no label
 	return sets
 }
 
@@ -250,6 +250,6 @@ func dryRun(t *testing.T, client kubernetes.Interface, ns, set, patch string, su
 		patchType = types.JSONPatchType
 	}
 	_, err := client.AppsV1().StatefulSets(ns).Patch(t.Context(), set, patchType, []byte(patch),
-		metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}, FieldManager: events.FieldManager}, subresource...)
+		metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}, FieldManager: keys.FieldManager}, subresource...)
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -66,12 +66,12 @@ func checkAnswersToAResume(u *user, watch *observer.Observer) {
 	u.reads(answer(documented), "not resumed:", "data.haltId")
 
 	u.types(`kubectl -n etcd create configmap quick --from-literal=config.yaml='readyTimeoutSeconds: 20'`)
-	u.types("kubectl -n etcd annotate --overwrite statefulset etcd " + events.AnnotationConfig + "=quick")
+	u.types("kubectl -n etcd annotate --overwrite statefulset etcd " + keys.AnnotationConfig + "=quick")
 	u.types("kubectl -n etcd set image statefulset/etcd etcd=registry.local/etcd:v3.6.99")
 	must(u.T, watch.Until(u.ctx, 2*time.Minute, "the rollout does not halt", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationHaltID] != ""
+		return v.Set.Annotations[keys.AnnotationHaltID] != ""
 	}))
-	halt := watch.Set().Annotations[events.AnnotationHaltID]
+	halt := watch.Set().Annotations[keys.AnnotationHaltID]
 	u.reads(answer("HALT=wrong\n"+post), "not resumed:", "etcd/etcd", "wrong")
 	u.reads(answer("HALT=wrong SET=ectd\n"+post), "not resumed:", "etcd/ectd")
 

@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -90,7 +90,7 @@ func (e bareEtcd) awaitConverged() {
 func reviewsEvictions(u *user, ns string) bool {
 	out, _ := u.tries(`echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "etcd-0"}}' | ` +
 		"kubectl create --raw '/api/v1/namespaces/" + ns + "/pods/etcd-0/eviction?dryRun=All' -f - 2>&1")
-	return strings.Contains(out, events.EvictionReviewed)
+	return strings.Contains(out, keys.EvictionReviewed)
 }
 
 // evictTwoAtOnce is what the drains of two nodes do.
@@ -117,7 +117,7 @@ func (e bareEtcd) makeMistakes() {
 		must(e.T, e.set.Edit(e.ctx, edit))
 		must(e.T, e.watch.Until(e.ctx, rolloutTimeout, "the rollout is not blocked by "+cause, func(observer.View) bool {
 			written := e.watch.Set().Annotations
-			return written[events.AnnotationPhase] == string(roll.PhaseBlocked) && strings.Contains(written[events.AnnotationMessage], cause)
+			return written[keys.AnnotationPhase] == string(rollout.PhaseBlocked) && strings.Contains(written[keys.AnnotationMessage], cause)
 		}))
 	}
 	isRefusedFor("v3.6.61", etcdset.ToVersion("3.6.61"))

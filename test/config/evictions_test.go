@@ -13,8 +13,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
@@ -133,7 +133,7 @@ func drainNodeOf(u *user, name string, watch *observer.Observer, w *writer.Write
 	must(u.T, watch.Until(u.ctx, timeout, "the pods are not Ready again", observer.View.AllUp))
 	stats := w.Stats(from)
 	u.Logf("%s on %s: drained in %s, %d writes failed, longest pause %s", name, pod.Spec.NodeName, took.Round(time.Second), stats.Failed, stats.LongestPause.Took.Round(time.Millisecond))
-	u.reads(out, events.EvictionReviewed) // etcdroll has answered the API server
+	u.reads(out, keys.EvictionReviewed) // etcdroll has answered the API server
 	if strings.Contains(out, "error:") {
 		u.Errorf("the drain had an error:\n%s", out)
 	}

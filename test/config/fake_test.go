@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -35,7 +36,7 @@ func reconcileFakeSet(t *testing.T, p *product.Installation) (events.Response, s
 		time.Sleep(answer.RetryAfter)
 		answer, err = sender.Send(t.Context(), events.NewDiverged(target, events.Diverged{Reason: "test"}, time.Now()), wantReply)
 		must(t, err)
-		return !answer.Accepted() || annotations(t, p)[events.AnnotationPhase] != ""
+		return !answer.Accepted() || annotations(t, p)[keys.AnnotationPhase] != ""
 	})
 	var log string
 	eventually(t, "the function has not logged the reconciliation", func() bool {
@@ -52,7 +53,7 @@ func createFakeSet(t *testing.T, ns string) {
 	t.Helper()
 	createFakeConfig(t, ns)
 	set := plainSet("etcd", 1, 1) // with this partition, Kubernetes does not replace the pod
-	set.Annotations = map[string]string{events.AnnotationConfig: "etcd-roll"}
+	set.Annotations = map[string]string{keys.AnnotationConfig: "etcd-roll"}
 	addDataClaim(set)
 	sets := shared.Client.AppsV1().StatefulSets(ns)
 	_, err := sets.Create(t.Context(), set, metav1.CreateOptions{})
@@ -86,7 +87,7 @@ func createFakeConfig(t *testing.T, ns string) {
 	pair, err := authority.Issue("etcd", "etcd-0.etcd")
 	must(t, err)
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: secretName, Annotations: map[string]string{events.AnnotationStatefulSet: "etcd"}},
+		ObjectMeta: metav1.ObjectMeta{Name: secretName, Annotations: map[string]string{keys.AnnotationStatefulSet: "etcd"}},
 		Data:       map[string][]byte{"ca.crt": authority.PEM, "tls.crt": pair.Cert, "tls.key": pair.Key},
 	}
 	_, err = shared.Client.CoreV1().Secrets(ns).Create(t.Context(), secret, metav1.CreateOptions{})
@@ -113,7 +114,7 @@ func waitForPod(t *testing.T, ns, failure string, isWanted func(appsv1.StatefulS
 func plainSet(name string, replicas, partition int32) *appsv1.StatefulSet {
 	labels := map[string]string{"app": name}
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{events.LabelManaged: "true"}},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{keys.LabelManaged: "true"}},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, ServiceName: name, Selector: &metav1.LabelSelector{MatchLabels: labels},
 			UpdateStrategy: appsv1.StatefulSetUpdateStrategy{Type: appsv1.RollingUpdateStatefulSetStrategyType,

@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -30,9 +30,9 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 	must(t, err)
 	thief := functionClient(t, ns)
 	for _, set := range setsForAdmission() {
-		set.Annotations = map[string]string{events.AnnotationPaused: "true", events.AnnotationResume: "1", events.AnnotationLastMemberApproved: "old"}
-		set.Annotations[events.AnnotationWindowWaived] = "old"
-		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{FieldManager: events.FieldManager})
+		set.Annotations = map[string]string{keys.AnnotationPaused: "true", keys.AnnotationResume: "1", keys.AnnotationLastMemberApproved: "old"}
+		set.Annotations[keys.AnnotationWindowWaived] = "old"
+		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{FieldManager: keys.FieldManager})
 		must(t, err)
 	}
 	usePolicy(t, "function-changes", "etcdroll-function-changes", func() error { return dryRun(t, thief, ns, "locked", newTemplate) })

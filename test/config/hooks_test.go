@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -75,12 +75,12 @@ func (e hookExample) apply(file string, pairs ...string) {
 // rollOut changes the template, and returns the annotations once the rollout has finished or halted.
 func (e hookExample) rollOut(value string) (written map[string]string) {
 	e.Helper()
-	before := annotations(e.T, e.product)[events.AnnotationConvergedRevision]
+	before := annotations(e.T, e.product)[keys.AnnotationConvergedRevision]
 	must(e.T, e.set.Edit(e.Context(), etcdset.WithEnv("ROLLOUT", value)))
 	eventuallyWithin(e.T, 4*timeout, "the rollout has neither finished nor halted", func() bool {
 		written = annotations(e.T, e.product)
-		revision := written[events.AnnotationConvergedRevision]
-		return revision != "" && revision != before || written[events.AnnotationHaltID] != ""
+		revision := written[keys.AnnotationConvergedRevision]
+		return revision != "" && revision != before || written[keys.AnnotationHaltID] != ""
 	})
 	return written
 }
@@ -123,7 +123,7 @@ func TestTheSnapshotOfTheExampleCanBeRestored(t *testing.T) {
 	e.apply("snapshot.yaml", etcdset.Image("3.6.16"), withoutShell)
 
 	etcdctl("etcd-0", "put", "key", "before the rollout")
-	if written := e.rollOut("1"); written[events.AnnotationPhase] != string(roll.PhaseConverged) {
+	if written := e.rollOut("1"); written[keys.AnnotationPhase] != string(rollout.PhaseConverged) {
 		t.Fatal(written)
 	}
 	etcdctl("etcd-0", "put", "key", "after the rollout")
@@ -182,7 +182,7 @@ func TestTheQueryOfTheExamplePassesOrHaltsTheRollout(t *testing.T) {
 	}
 
 	withLimit("10") // the disk of a busy machine can be slower than the example allows
-	if written := e.rollOut("1"); written[events.AnnotationPhase] != string(roll.PhaseConverged) {
+	if written := e.rollOut("1"); written[keys.AnnotationPhase] != string(rollout.PhaseConverged) {
 		t.Fatal(written)
 	}
 
@@ -193,8 +193,8 @@ func TestTheQueryOfTheExamplePassesOrHaltsTheRollout(t *testing.T) {
 	must(t, err)
 	defer func() { must(t, w.Stop(t.Context())) }()
 	written := e.rollOut("2")
-	t.Log(written[events.AnnotationMessage])
-	if written[events.AnnotationHaltID] == "" || !strings.Contains(written[events.AnnotationMessage], "etcd-check") {
+	t.Log(written[keys.AnnotationMessage])
+	if written[keys.AnnotationHaltID] == "" || !strings.Contains(written[keys.AnnotationMessage], "etcd-check") {
 		t.Fatal(written)
 	}
 	if log := e.kubectl("", "logs", "-l", "etcdroll.dev/job=after-each"); !containsAll(log, "returned no series", `pod="etcd-2"`) {

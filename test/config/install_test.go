@@ -15,11 +15,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -122,7 +122,7 @@ func (s *session) twoCommands(block string) (first, second string) {
 func createForgottenSet(t *testing.T, ns string) {
 	t.Helper()
 	set := plainSet("forgotten", 1, 1)
-	set.Annotations = map[string]string{events.AnnotationPhase: string(roll.PhaseConverged)}
+	set.Annotations = map[string]string{keys.AnnotationPhase: string(rollout.PhaseConverged)}
 	_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{})
 	must(t, err)
 }
@@ -143,7 +143,7 @@ type doctorReport struct{ Checks []check.Finding }
 func (s *session) repair() {
 	const everywhere = doctorAsJSON + " --all-namespaces"
 	s.types("kubectl -n etcd delete role/etcdroll-roll-fn serviceaccount/etcdroll-roll-fn")
-	for code, name := range map[guard.Code]string{
+	for code, name := range map[snapshot.Code]string{
 		"RightMissing":       "etcd",
 		"AccountMissing":     "etcdroll-roll-fn",
 		"NamespaceNotServed": s.forgotten + "/forgotten",
@@ -194,7 +194,7 @@ func (s *session) adopt() {
 	s.begin = s.watch.Mark()
 	const fromOutside = " --via=port-forward" // unlike this test, a user's machine has no route to the pods
 	s.reads(s.types(blocks.Text(s, "adopt-sample")+fromOutside), "etcd/etcd: adopted")
-	if set := s.live(); !events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
+	if set := s.live(); !keys.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
 		s.Errorf("after adopt: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}
 }
@@ -245,7 +245,7 @@ func countUpdated(v observer.View) (n int) {
 func (s *session) removeTooEarly() {
 	const outdatedPod = "etcd-0"
 	s.reads(s.typesAndGets(exitStop, s.giveBack), "etcd/etcd", outdatedPod, "kubectl etcdroll wait etcd -n etcd")
-	if set := s.live(); set.Labels[events.LabelManaged] != "true" {
+	if set := s.live(); set.Labels[keys.LabelManaged] != "true" {
 		s.Errorf("remove refused, but the label is gone: %v", set.Labels)
 	}
 }
@@ -290,7 +290,7 @@ func (s *session) finishRollout() {
 		s.Errorf("%d pods were updated when the wait ended", n)
 	}
 	s.reads(s.types(blocks.Text(s, "history-sample")), s.live().Status.UpdateRevision)
-	var history struct{ Rollouts []roll.Summary }
+	var history struct{ Rollouts []rollout.Summary }
 	must(s.T, json.Unmarshal([]byte(s.types("kubectl etcdroll history etcd -n etcd -o json 2>/dev/null")), &history))
 	if n := len(history.Rollouts); n == 0 || history.Rollouts[n-1].UnplannedElections != 0 {
 		s.Errorf("want a last rollout without unplanned elections: %+v", history.Rollouts)
@@ -319,7 +319,7 @@ func (s *session) checkRecording() {
 	recorded := s.stopRecording()
 	screens := terminal.Screens(recorded)
 	var moments []string
-	for _, text := range []string{report.CoolingDown, report.MovingLeader, string(roll.PhaseConverged)} {
+	for _, text := range []string{report.CoolingDown, report.MovingLeader, string(rollout.PhaseConverged)} {
 		moment := terminal.Find(screens, text)
 		if moment == "" {
 			s.Fatalf("status never showed %q:\n%s", text, recorded)
@@ -337,7 +337,7 @@ func (s *session) checkRecording() {
 // were there before this test.
 func (s *session) remove() {
 	s.reads(s.types(s.giveBack), "etcd/etcd", "partition: 3 -> 0")
-	if set := s.live(); events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 0 {
+	if set := s.live(); keys.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 0 {
 		s.Errorf("after remove: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}
 	s.types(s.uninstall)

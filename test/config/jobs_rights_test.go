@@ -7,8 +7,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -48,7 +48,7 @@ func checkNoPodIsDeleted(t *testing.T, p *product.Installation, r right) {
 	startRolloutWith(t, p, nil)
 	eventually(t, "the rollout is not blocked for the right", func() bool {
 		written := annotations(t, p)
-		return written[events.AnnotationPhase] == string(roll.PhaseBlocked) && containsAll(written[events.AnnotationMessage], r.resource)
+		return written[keys.AnnotationPhase] == string(rollout.PhaseBlocked) && containsAll(written[keys.AnnotationMessage], r.resource)
 	})
 	set, err := shared.Client.AppsV1().StatefulSets(p.Namespace).Get(t.Context(), "etcd", metav1.GetOptions{})
 	must(t, err)

@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -110,7 +110,7 @@ func checkFunctionLogs(t *testing.T, p *product.Installation, r right) {
 	if !answer.Accepted() || lineAbout(log, r) == "" {
 		t.Errorf("answered %d %s; log:\n%s", answer.Status, answer.Text, log)
 	}
-	if annotations(t, p)[events.AnnotationPhase] == "" {
+	if annotations(t, p)[keys.AnnotationPhase] == "" {
 		t.Error("the StatefulSet has no phase")
 	}
 	t.Log(lineAbout(log, r))
@@ -122,11 +122,11 @@ func checkSetIsBlocked(reason, object string) func(*testing.T, *product.Installa
 	return func(t *testing.T, p *product.Installation, _ right) {
 		answer, _ := reconcileFakeSet(t, p)
 		written := annotations(t, p)
-		isBlocked := written[events.AnnotationPhase] == string(roll.PhaseBlocked) && written[events.AnnotationReason] == reason
-		if !answer.Accepted() || !isBlocked || !containsAll(written[events.AnnotationMessage], object, roleKind) {
+		isBlocked := written[keys.AnnotationPhase] == string(rollout.PhaseBlocked) && written[keys.AnnotationReason] == reason
+		if !answer.Accepted() || !isBlocked || !containsAll(written[keys.AnnotationMessage], object, roleKind) {
 			t.Errorf("answered %d; %v", answer.Status, written)
 		}
-		t.Log(written[events.AnnotationMessage])
+		t.Log(written[keys.AnnotationMessage])
 	}
 }
 
@@ -141,7 +141,7 @@ func TestWithAllRightsNoneIsMissing(t *testing.T) {
 		t.Errorf("answered %d %s; log:\n%s", answer.Status, answer.Text, log)
 	}
 	written := annotations(t, p)
-	if written[events.AnnotationPhase] != string(roll.PhaseBlocked) || strings.Contains(written[events.AnnotationMessage], roleKind) {
+	if written[keys.AnnotationPhase] != string(rollout.PhaseBlocked) || strings.Contains(written[keys.AnnotationMessage], roleKind) {
 		t.Errorf("want a rollout that is blocked, but not by a missing right: %v", written)
 	}
 	list, err := shared.Client.EventsV1().Events(ns).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=Blocked"})
@@ -188,10 +188,10 @@ func checkHaltNamesTheRight(t *testing.T, p *product.Installation, r right) {
 // checkAccountIsNotChecked checks that a rollout to another ServiceAccount finishes without the right to read it.
 func checkAccountIsNotChecked(t *testing.T, p *product.Installation, _ right) {
 	set := manageOneMember(t, p, etcdset.ShortTimeouts(), nil)
-	before := annotations(t, p)[events.AnnotationConvergedRevision]
+	before := annotations(t, p)[keys.AnnotationConvergedRevision]
 	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = product.TriggerAccount }))
 	eventually(t, "the rollout has not finished", func() bool {
-		revision := annotations(t, p)[events.AnnotationConvergedRevision]
+		revision := annotations(t, p)[keys.AnnotationConvergedRevision]
 		return revision != "" && revision != before
 	})
 }
@@ -199,10 +199,10 @@ func checkAccountIsNotChecked(t *testing.T, p *product.Installation, _ right) {
 // checkServicesAreNotChecked renames the client port, which a Service could use.
 func checkServicesAreNotChecked(t *testing.T, p *product.Installation, _ right) {
 	set := manageOneMember(t, p, etcdset.ShortTimeouts(), nil)
-	before := annotations(t, p)[events.AnnotationConvergedRevision]
+	before := annotations(t, p)[keys.AnnotationConvergedRevision]
 	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.Containers[0].Ports[0].Name = "renamed" }))
 	eventually(t, "the rollout has not finished", func() bool {
-		revision := annotations(t, p)[events.AnnotationConvergedRevision]
+		revision := annotations(t, p)[keys.AnnotationConvergedRevision]
 		return revision != "" && revision != before
 	})
 }
@@ -228,7 +228,7 @@ func startManaging(t *testing.T, p *product.Installation) *product.Part {
 	trigger, err := p.StartTrigger(function.URL, "--leader-elect=false")
 	must(t, err)
 	t.Cleanup(trigger.Stop)
-	eventually(t, "etcdroll has not marked the StatefulSet as converged", func() bool { return annotations(t, p)[events.AnnotationPhase] == string(roll.PhaseConverged) })
+	eventually(t, "etcdroll has not marked the StatefulSet as converged", func() bool { return annotations(t, p)[keys.AnnotationPhase] == string(rollout.PhaseConverged) })
 	return function
 }
 
@@ -236,8 +236,8 @@ func startManaging(t *testing.T, p *product.Installation) *product.Part {
 func waitForMessage(t *testing.T, p *product.Installation, reason string, values ...string) {
 	for deadline := time.Now().Add(2 * timeout); ; time.Sleep(100 * time.Millisecond) {
 		written := annotations(t, p)
-		if written[events.AnnotationReason] == reason && containsAll(written[events.AnnotationMessage], values...) {
-			t.Log(written[events.AnnotationMessage])
+		if written[keys.AnnotationReason] == reason && containsAll(written[keys.AnnotationMessage], values...) {
+			t.Log(written[keys.AnnotationMessage])
 			return
 		}
 		if time.Now().After(deadline) {

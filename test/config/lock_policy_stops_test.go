@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // The validations of the admission policy that protect a pause and a halt.
@@ -37,7 +37,7 @@ func checkReplacesOfAStoppedRollout(t *testing.T, ns string, refused func(m mani
 		checkAnswer(t, err, refusesDroppedPause)
 		for _, value := range []string{"true", "false"} {
 			deciding := manifest{t, m.DeepCopy()}
-			deciding.Annotations = map[string]string{events.AnnotationPaused: value}
+			deciding.Annotations = map[string]string{keys.AnnotationPaused: value}
 			must(t, deciding.try(dryReplace))
 		}
 		must(t, m.try("apply --dry-run=server"))

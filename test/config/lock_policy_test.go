@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // noProtections are the values for a test that turns on only what it tests.
@@ -107,7 +107,7 @@ func (m manifest) live() *appsv1.StatefulSet {
 func (m manifest) patch(client kubernetes.Interface, patch string) *appsv1.StatefulSet {
 	m.t.Helper()
 	set, err := client.AppsV1().StatefulSets(m.Namespace).Patch(m.t.Context(), m.Name, types.MergePatchType, []byte(patch),
-		metav1.PatchOptions{FieldManager: events.FieldManager})
+		metav1.PatchOptions{FieldManager: keys.FieldManager})
 	must(m.t, err)
 	return set
 }
@@ -267,25 +267,25 @@ func checkReplace(m manifest, function kubernetes.Interface) {
 	m.patch(function, someAnnotations)
 	m.patch(function, partitionTo("2"))
 	set := m.withoutLabel().send("replace", 2)
-	if !events.IsManaged(set.Labels) || set.Annotations[events.AnnotationPhase] != "Rolling" {
+	if !keys.IsManaged(set.Labels) || set.Annotations[keys.AnnotationPhase] != "Rolling" {
 		m.t.Errorf("labels %v, annotations %v", set.Labels, set.Annotations)
 	}
-	m.wantsAnnotations(set, events.AnnotationConfig, events.AnnotationPaused, events.AnnotationPhase, events.AnnotationRollout)
+	m.wantsAnnotations(set, keys.AnnotationConfig, keys.AnnotationPaused, keys.AnnotationPhase, keys.AnnotationRollout)
 	m.withoutLabel().withTemplate("2").send("replace", 3)
-	m.wantsAnnotations(m.withTemplate("3").send("replace", 3), events.AnnotationPaused, events.AnnotationPhase, events.AnnotationRollout)
-	m.wantsAnnotations(m.patch(shared.Client, `{"metadata":{"annotations":null}}`), events.AnnotationPaused, events.AnnotationPhase, events.AnnotationRollout)
-	m.Labels[events.LabelManaged] = "false"
+	m.wantsAnnotations(m.withTemplate("3").send("replace", 3), keys.AnnotationPaused, keys.AnnotationPhase, keys.AnnotationRollout)
+	m.wantsAnnotations(m.patch(shared.Client, `{"metadata":{"annotations":null}}`), keys.AnnotationPaused, keys.AnnotationPhase, keys.AnnotationRollout)
+	m.Labels[keys.LabelManaged] = "false"
 	m.wantsAnnotations(m.send("replace", 0))
 }
 
 func checkRemovals(m manifest, function kubernetes.Interface) {
 	m.send("create", 3)
 	m.patch(function, someAnnotations)
-	for _, key := range []string{events.AnnotationRollout, events.AnnotationPaused} {
+	for _, key := range []string{keys.AnnotationRollout, keys.AnnotationPaused} {
 		_, err := shared.Kubectl(m.t.Context(), nil, "annotate", "statefulset", m.Name, "--namespace", m.Namespace, key+"-")
 		must(m.t, err)
 	}
-	m.wantsAnnotations(m.live(), events.AnnotationConfig, events.AnnotationPhase, "other")
+	m.wantsAnnotations(m.live(), keys.AnnotationConfig, keys.AnnotationPhase, "other")
 
 	m.patch(function, someAnnotations)
 	u := newUser(m.t)

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	resources "k8s.io/component-helpers/resource"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // The mistakes are made in a namespace as platform teams hand them out: with Pod Security, a LimitRange and a quota.
@@ -50,7 +50,7 @@ func meetPodSecurity(template *corev1.PodTemplateSpec) {
 // or that the template makes.
 func (s *trialSet) leaveRoomForOneMember(template *corev1.PodTemplateSpec) {
 	core := shared.Client.CoreV1()
-	pods, err := core.Pods(s.namespace).List(s.ctx, metav1.ListOptions{LabelSelector: "!" + events.LabelJob})
+	pods, err := core.Pods(s.namespace).List(s.ctx, metav1.ListOptions{LabelSelector: "!" + keys.LabelJob})
 	must(s.T, err)
 	member, counted := quotaUsage(template.Spec), []corev1.ResourceList{}
 	for _, pod := range pods.Items {

@@ -15,9 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/mistakes"
@@ -65,7 +65,7 @@ func (s *trialSet) create(before mistakes.Edit) {
 	s.types("helm install etcdroll deploy/charts/etcdroll -n " + s.namespace +
 		" --set 'secrets={etcd-certs,renewed,other-ca,other-names}' >/dev/null")
 	s.types("kubectl rollout status statefulset/etcd --timeout=3m >/dev/null -n " + s.namespace)
-	s.types("kubectl label statefulset etcd " + events.LabelManaged + "=true -n " + s.namespace)
+	s.types("kubectl label statefulset etcd " + keys.LabelManaged + "=true -n " + s.namespace)
 	s.await("the adoption", func(state trialState) bool { return state.converged })
 }
 
@@ -142,13 +142,13 @@ func (s *trialSet) state() (state trialState) {
 		return slices.Contains([]string{"ChangeSafe", "TemplateSafe", "UpgradeSupported"}, gate)
 	}
 	switch status.Phase {
-	case roll.PhaseConverged:
+	case rollout.PhaseConverged:
 		state.converged = status.ConvergedRevision == set.Status.UpdateRevision
-	case roll.PhaseHalted:
+	case rollout.PhaseHalted:
 		state.halted = true
-	case roll.PhaseBlocked: // other blocks, such as after an election, end by themselves
-		byGate := status.Reason == roll.ReasonGatesFailed && slices.ContainsFunc(record.BlockedBy, judgesTemplate)
-		state.refused = byGate || status.Reason == roll.ReasonRehearsalFailed || status.Reason == roll.ReasonConfigInvalid
+	case rollout.PhaseBlocked: // other blocks, such as after an election, end by themselves
+		byGate := status.Reason == rollout.ReasonGatesFailed && slices.ContainsFunc(record.BlockedBy, judgesTemplate)
+		state.refused = byGate || status.Reason == rollout.ReasonRehearsalFailed || status.Reason == rollout.ReasonConfigInvalid
 	}
 	return state
 }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -90,7 +90,7 @@ func checkEventsAreWritten(t *testing.T, ns string) {
 	eventually(t, "the function cannot write an Event", func() bool {
 		return function.RecordEvent(t.Context(), &eventsv1.Event{
 			ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "etcd.1"}, EventTime: metav1.NowMicro(), Type: "Normal", Action: "Wait", Reason: "Blocked",
-			ReportingController: events.ReportingController, ReportingInstance: "test", Regarding: corev1.ObjectReference{Namespace: ns, Name: "etcd"},
+			ReportingController: keys.ReportingController, ReportingInstance: "test", Regarding: corev1.ObjectReference{Namespace: ns, Name: "etcd"},
 		}) == nil
 	})
 }

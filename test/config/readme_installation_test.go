@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -49,7 +49,7 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 		u.types(edited + mistake + " | kubectl apply -f -")
 		must(t, watch.Until(u.ctx, rolloutTimeout, "the rollout is not blocked by "+words, func(observer.View) bool {
 			annotations := watch.Set().Annotations
-			return annotations[events.AnnotationPhase] == "Blocked" && containsAll(annotations[events.AnnotationMessage], words)
+			return annotations[keys.AnnotationPhase] == "Blocked" && containsAll(annotations[keys.AnnotationMessage], words)
 		}))
 		replace(mistake)
 		u.types("kubectl apply -k config/etcd")

@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -108,7 +108,7 @@ func upgradeDuringARollout(t *testing.T, c upgrade) {
 	}
 	configure(u, watch, ns, etcdset.ShortTimeouts())
 	// The trigger watches no ConfigMap. A change of the StatefulSet saves the ten seconds until its next event.
-	u.types("kubectl annotate statefulset " + set.Name + " --namespace " + ns + " " + events.AnnotationRelease + "=upgraded")
+	u.types("kubectl annotate statefulset " + set.Name + " --namespace " + ns + " " + keys.AnnotationRelease + "=upgraded")
 	must(t, watch.Until(u.ctx, rolloutTimeout, "the present version has not finished", observer.View.Converged))
 
 	report, err := watch.Report(begin)
@@ -169,7 +169,7 @@ func configure(u *user, watch *observer.Observer, ns string, config map[string]a
 	text, err := yaml.Marshal(config)
 	must(u.T, err)
 	_, err = shared.Client.CoreV1().ConfigMaps(ns).Update(u.ctx, &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Name: watch.Set().Annotations[events.AnnotationConfig]},
+		ObjectMeta: metav1.ObjectMeta{Name: watch.Set().Annotations[keys.AnnotationConfig]},
 		Data:       map[string]string{settings.ConfigKey: string(text)},
 	}, metav1.UpdateOptions{})
 	must(u.T, err)

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -22,7 +23,7 @@ import (
 type handled struct {
 	Time    time.Time
 	Event   string
-	Step    roll.StepKind
+	Step    rollout.StepKind
 	Seq     int64
 	Outcome string
 	Result  string
@@ -35,12 +36,12 @@ func (h handled) ends(outcome roll.Outcome) bool { return h.Outcome == outcome.S
 // isStep leaves out the events after which the function only waits, or notes what it waits for.
 func (h handled) isStep() bool {
 	stops := h.ends(roll.Blocked) || h.ends(roll.Halted)
-	return h.Result == "written" && (h.Step != roll.StepNote || stops)
+	return h.Result == "written" && (h.Step != rollout.StepNote || stops)
 }
 
 // stepName is "blocked" or "halted" for a note of that.
 func (h handled) stepName() string {
-	if h.Step == roll.StepNote {
+	if h.Step == rollout.StepNote {
 		return strings.ToLower(h.Outcome)
 	}
 	return string(h.Step)

@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/upgrade"
 )
@@ -144,7 +145,7 @@ func (s *stage) haltAndResume() {
 	node := s.output(0, "kubectl -n "+guarded+" get pod etcd-1 -o jsonpath={.spec.nodeName}")
 	s.selectPool(guarded, "v3")
 	s.events.printHead()
-	s.follow("etcd-1 stops", func(h handled) bool { return h.Step == roll.StepReplace && h.Pod == "etcd-1" })
+	s.follow("etcd-1 stops", func(h handled) bool { return h.Step == rollout.StepReplace && h.Pod == "etcd-1" })
 	say("Just as etcd-1 stops, the pool runs out of nodes. etcdroll would give the pod five minutes; the demo cuts that to 20 seconds.")
 	s.run("kubectl label nodes --all demo-pool-")
 	s.configure(settings + "readyTimeoutSeconds: 20\n")

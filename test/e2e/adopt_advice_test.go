@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -91,7 +91,7 @@ func TestTheStepsOfAdoptRemoveAHookAndLoseNoMember(t *testing.T) {
 	if remedy, stays := p.remediesOfAdopt()["RestartRisk"]; stays {
 		t.Fatal(remedy)
 	}
-	p.types("kubectl label statefulset etcd " + events.LabelManaged + "=true")
+	p.types("kubectl label statefulset etcd " + keys.LabelManaged + "=true")
 	p.startEtcdroll()
 	if r := p.waitConverged(); r.MaxPodsDown > 1 {
 		t.Errorf("%d pods were down at the same time", r.MaxPodsDown)

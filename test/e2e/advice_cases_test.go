@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -88,7 +88,7 @@ var mishaps = map[string]mishap{
 		strike: func(p *person) {
 			p.types("kubectl scale statefulset etcd --replicas=3 && kubectl rollout restart statefulset etcd")
 			p.waitFor("the function does not name the members", func(v observer.View) bool {
-				return hasAll(v.Set.Annotations[events.AnnotationMessage], []string{"etcd-3 is in", "etcd-4 is in"})
+				return hasAll(v.Set.Annotations[keys.AnnotationMessage], []string{"etcd-3 is in", "etcd-4 is in"})
 			})
 		},
 		cause: "MemberWithoutPod", words: []string{"etcd-3 is in", "etcd-4 is in"}, actions: []string{"RemoveMember"},

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -47,7 +48,7 @@ func TestAClosedWindowHidesNoMistake(t *testing.T) {
 	s.plugin("pause", "etcd")
 	rollOut(etcdset.WithFlag("--heartbeat-intervall=100"))
 	isRefusedFor("heartbeat-intervall")
-	s.checkContains(s.plugin("status", "etcd"), string(roll.PhasePaused))
+	s.checkContains(s.plugin("status", "etcd"), string(rollout.PhasePaused))
 	s.plugin("resume", "etcd")
 
 	rollOut(etcdset.WithEnv("NOTE", "harmless"))
@@ -55,7 +56,7 @@ func TestAClosedWindowHidesNoMistake(t *testing.T) {
 		set, err := shared.Client.AppsV1().StatefulSets(s.namespace).Get(s.ctx, s.set.Name, getOptions)
 		s.must(err)
 		a := observe.Read(set, nil, time.Now()).Acceptance()
-		return a.Trial == roll.TrialPassed && a.OnlyWaitsFor == roll.ReasonWaitingForWindow
+		return a.Trial == roll.TrialPassed && a.OnlyWaitsFor == rollout.ReasonWaitingForWindow
 	})
 	harmless := s.reportFrom
 	s.reportFrom = start

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -25,7 +25,7 @@ func TestAWrongPasswordBlocksUntilItIsCorrected(t *testing.T) {
 	s.moveLeaderTo(2)
 	s.setPassword("wrong")
 	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.waitBlocked(roll.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret "+rootSecret)
+	s.waitBlocked(rollout.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret "+rootSecret)
 	s.setPassword(rootPassword)
 	s.checkFewestMoves(s.waitCleanRollout())
 	s.waitVersion("3.7.3")

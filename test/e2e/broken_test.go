@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -37,15 +37,15 @@ func (s *testbed) haltOnMissingImage() {
 	if took := set.At.Sub(r.Unlocks[0].Unlocked); took > haltAfter*time.Second+reaction {
 		s.Errorf("halted %s after the StatefulSet was unlocked; readyTimeoutSeconds is %d", took, haltAfter)
 	}
-	if set.Annotations[events.AnnotationHaltedRevision] != set.UpdateRevision || set.Annotations[events.AnnotationHaltID] == "" ||
-		set.Annotations[events.AnnotationReason] == "" || !strings.Contains(set.Annotations[events.AnnotationMessage], "etcd-2") {
+	if set.Annotations[keys.AnnotationHaltedRevision] != set.UpdateRevision || set.Annotations[keys.AnnotationHaltID] == "" ||
+		set.Annotations[keys.AnnotationReason] == "" || !strings.Contains(set.Annotations[keys.AnnotationMessage], "etcd-2") {
 		s.Errorf("the annotations do not explain the halt: %v", set.Annotations)
 	}
 }
 
 // isHalted says whether etcdroll has halted the rollout of the latest template.
 func isHalted(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted) && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
+	return v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted) && v.Set.Annotations[keys.AnnotationHaltedRevision] == v.Set.UpdateRevision
 }
 
 // optionsWithQuickHalt are for a rollout that halts soon, because a new pod does not become Ready.
@@ -68,7 +68,7 @@ func TestABrokenTemplateHaltsAndIsFixedByHand(t *testing.T) {
 	s.must(s.set.Edit(s.ctx, etcdset.ToVersion("3.6.16")))
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the message does not say which pod to delete", func(v observer.View) bool {
 		return v.Set.ObservedGeneration == v.Set.Generation && isHalted(v) &&
-			strings.Contains(v.Set.Annotations[events.AnnotationMessage], "kubectl -n "+s.namespace+" delete pod etcd-2")
+			strings.Contains(v.Set.Annotations[keys.AnnotationMessage], "kubectl -n "+s.namespace+" delete pod etcd-2")
 	}))
 	s.must(shared.Client.CoreV1().Pods(s.namespace).Delete(s.ctx, "etcd-2", metav1.DeleteOptions{}))
 	r := s.waitConverged()
@@ -106,9 +106,9 @@ func TestAHaltSaysWhyKubernetesCannotCreateThePod(t *testing.T) {
 	s.startRollout(func(template *corev1.PodTemplateSpec) { template.Spec.PriorityClassName = "missing" })
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
 	set := s.observer.Set()
-	if set.Annotations[events.AnnotationReason] != string(roll.ReasonPodNotRecreated) || !slices.Equal(set.Record().About, []int{2}) {
+	if set.Annotations[keys.AnnotationReason] != string(rollout.ReasonPodNotRecreated) || !slices.Equal(set.Record().About, []int{2}) {
 		t.Errorf("want a halt because etcd-2 was not created: %v", set.Annotations)
 	}
-	s.checkContains(set.Annotations[events.AnnotationMessage], "etcd-2", "no PriorityClass with name missing")
+	s.checkContains(set.Annotations[keys.AnnotationMessage], "etcd-2", "no PriorityClass with name missing")
 	s.waitReady()
 }

@@ -13,7 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -104,7 +104,7 @@ func TestTheRunbookRecreatesAStatefulSetWithoutItsRefusedTemplate(t *testing.T) 
 	p := s.newPerson()
 	const refusedDataDir = "/var/lib/etcd/default.etcd"
 	p.must(p.set.Apply(p.ctx, etcdset.Template(withDataDir(refusedDataDir))))
-	p.waitBlocked(roll.ReasonGatesFailed)
+	p.waitBlocked(rollout.ReasonGatesFailed)
 	nodeIsBack := p.tiesToAMissingNode(p.namespace)
 	p.types("kubectl delete pod etcd-0 etcd-1 etcd-2")
 	p.types("kubectl wait pod etcd-0 --for=create --timeout=2m && kubectl wait pod etcd-0 --for=condition=PodScheduled=False --timeout=2m")

@@ -9,11 +9,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -152,7 +151,7 @@ func (s *testbed) waitApplyConflict() {
 	for deadline := time.Now().Add(rolloutTimeout); time.Now().Before(deadline); {
 		s.must(s.observer.UntilSeen(s.ctx, rolloutTimeout, "the StatefulSet was never unlocked", observer.SetState.Unlocked))
 		err := s.set.Apply(s.ctx, etcdset.Unchanged)
-		if apierrors.IsConflict(err) && strings.Contains(err.Error(), events.FieldManager) {
+		if apierrors.IsConflict(err) && strings.Contains(err.Error(), keys.FieldManager) {
 			return
 		}
 		s.must(err)

@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -99,7 +99,7 @@ func (s *testbed) writeConfig(format string, args ...any) {
 // rollout is blocked, etcdroll otherwise waits longer and longer between its checks.
 func (s *testbed) requestCheck() {
 	s.Helper()
-	body := fmt.Sprintf(`{"metadata":{"annotations":{%q:"%d"}}}`, events.AnnotationPriority, time.Now().UnixNano())
+	body := fmt.Sprintf(`{"metadata":{"annotations":{%q:"%d"}}}`, keys.AnnotationPriority, time.Now().UnixNano())
 	_, err := shared.Client.AppsV1().StatefulSets(s.namespace).Patch(s.ctx, s.set.Name, types.MergePatchType, []byte(body), metav1.PatchOptions{})
 	s.must(err)
 }
@@ -107,11 +107,11 @@ func (s *testbed) requestCheck() {
 // waitRefused waits until etcdroll blocks the rollout with this reason and these values, and returns the
 // message. It also checks that the plugin for kubectl refuses with the same ones, although the person who
 // runs it has the rights of an administrator.
-func (s *testbed) waitRefused(reason roll.Reason, values ...string) (message string) {
+func (s *testbed) waitRefused(reason rollout.Reason, values ...string) (message string) {
 	s.Helper()
 	s.waitBlocked(reason, values...)
 	s.checkContains(s.plugin("status", s.set.Name, "-o", "json"), append(values, string(reason))...)
-	return s.observer.Set().Annotations[events.AnnotationMessage]
+	return s.observer.Set().Annotations[keys.AnnotationMessage]
 }
 
 // waitAccepted waits until the StatefulSet has converged, which needs a connection to the members.
@@ -137,15 +137,15 @@ func TestAnEditorOfTheConfigMapGetsNoPassword(t *testing.T) {
 	attacker := s.interceptConnections(s.observer.View().Pods[0].IP, port)
 	s.writeConfig("clientPort: %d\nauth: {secretName: %s}\n", port, rootSecret)
 	trigger, function := s.startEtcdroll()
-	s.waitRefused(roll.ReasonConfigInvalid, "clientPort", fmt.Sprint(port), "[2379 2380 2381]")
+	s.waitRefused(rollout.ReasonConfigInvalid, "clientPort", fmt.Sprint(port), "[2379 2380 2381]")
 
 	s.writeConfig("auth: {secretName: payroll}\n")
-	message := s.waitRefused(roll.ReasonForeignSecret, "annotate secret payroll", events.AnnotationStatefulSet+"=etcd")
+	message := s.waitRefused(rollout.ReasonForeignSecret, "annotate secret payroll", keys.AnnotationStatefulSet+"=etcd")
 	_, command, _ := strings.Cut(message, "kubectl ")
 	_, err := shared.Kubectl(s.ctx, nil, strings.Fields(command)...) // only the owner of the Secret can do this
 	s.must(err)
 	s.requestCheck()
-	s.waitRefused(roll.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret payroll")
+	s.waitRefused(rollout.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret payroll")
 	s.checkCredentialsHidden("payroll-name", "payroll-word", trigger.Log(), function.Log())
 
 	s.writeConfig("auth: {secretName: %s}\n", rootSecret)
@@ -194,7 +194,7 @@ func TestAPasswordIsSentWithoutTLSOnlyIfTheTemplateShowsHTTP(t *testing.T) {
 	s.waitReady()
 	s.enableAuth()
 	s.startEtcdroll()
-	s.waitRefused(roll.ReasonConfigInvalid, "auth.secretName", "tls.enabled", "--listen-client-urls=http://")
+	s.waitRefused(rollout.ReasonConfigInvalid, "auth.secretName", "tls.enabled", "--listen-client-urls=http://")
 	s.must(s.set.Apply(s.ctx, etcdset.Template(schemeInTemplate)))
 	s.waitNewRevision()
 	s.waitAccepted()

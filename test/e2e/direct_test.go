@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -154,7 +154,7 @@ func checkConverged(t *testing.T, r observer.Report) {
 func (s *testbed) waitNewRevision() {
 	s.Helper()
 	s.must(s.observer.Until(s.ctx, startTimeout, "Kubernetes has not processed the new template", func(v observer.View) bool {
-		return v.Set.ObservedGeneration >= s.set.EditedGeneration && v.Set.UpdateRevision != v.Set.Annotations[events.AnnotationConvergedRevision]
+		return v.Set.ObservedGeneration >= s.set.EditedGeneration && v.Set.UpdateRevision != v.Set.Annotations[keys.AnnotationConvergedRevision]
 	}))
 }
 

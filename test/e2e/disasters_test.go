@@ -6,7 +6,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -49,10 +49,10 @@ func TestThePrintedCommandsBringBackALostQuorum(t *testing.T) {
 	p := beforeDisaster(t)
 	p.runOutOfMemory(1, 2)
 	p.startRollout(withMemory("512Mi"))
-	p.waitPrinted(roll.ReasonNoQuorum)
+	p.waitPrinted(rollout.ReasonNoQuorum)
 	p.checkContains(p.follows("quorum-status"), "delete pod")
 	checkDeletions(t, p.report(), map[int]int{})
-	p.onPrinted(func(command string) { p.types(command) }, roll.ReasonNoQuorum)
+	p.onPrinted(func(command string) { p.types(command) }, rollout.ReasonNoQuorum)
 	r := p.waitConverged()
 	checkDeletions(t, r, map[int]int{0: 1, 1: 1, 2: 1})
 	if last := r.Replaced[2]; last.Index != 0 || last.Deleted.Before(r.Replaced[0].Ready) || last.Deleted.Before(r.Replaced[1].Ready) {

@@ -20,8 +20,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/cert"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -53,7 +53,7 @@ func (s *testbed) tryEviction(index int, dryRun ...string) (reviewed bool, err e
 	result := shared.Client.CoreV1().RESTClient().Post().Namespace(s.namespace).Resource("pods").Name(name).SubResource("eviction").MaxRetries(0).
 		Body(&policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: name}, DeleteOptions: &metav1.DeleteOptions{DryRun: dryRun}}).Do(s.ctx)
 	for _, warning := range result.Warnings() {
-		reviewed = reviewed || warning.Text == events.EvictionReviewed
+		reviewed = reviewed || warning.Text == keys.EvictionReviewed
 	}
 	return reviewed, result.Error()
 }
@@ -99,7 +99,7 @@ func TestAClientCertificateThatEtcdrollMayNotReadYetHoldsNoDrain(t *testing.T) {
 	s.startWithReviews()
 	s.writeSecret("next", nil)
 	s.startRollout(func(t *corev1.PodTemplateSpec) { t.Spec.Volumes[0].Secret.SecretName = "next" })
-	s.waitBlocked(roll.ReasonCredentialsInvalid, "Secret next")
+	s.waitBlocked(rollout.ReasonCredentialsInvalid, "Secret next")
 	if old := s.observer.Pod(1); s.drain(1).Revision != old.Revision {
 		t.Errorf("the drain has brought in the new template: %s", s.observer.View())
 	}

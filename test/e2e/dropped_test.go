@@ -6,8 +6,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -30,11 +30,11 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 		p.types("for try in 1 2 3; do kubectl replace -f statefulset.yaml && break; done") // the status may change meanwhile
 	}
 	// This reads from the API server, because the observer may still show the halt from before the replace.
-	haltedBy := func(reason roll.Reason) {
+	haltedBy := func(reason rollout.Reason) {
 		p.waitUntil(rolloutTimeout, "no halt because of "+string(reason), func() bool {
 			set, err := shared.Client.AppsV1().StatefulSets(p.namespace).Get(p.ctx, p.set.Name, getOptions)
 			p.must(err)
-			return set.Annotations[events.AnnotationHaltID] != "" && set.Annotations[events.AnnotationReason] == string(reason)
+			return set.Annotations[keys.AnnotationHaltID] != "" && set.Annotations[keys.AnnotationReason] == string(reason)
 		})
 	}
 	hasBrokenPods := func(want int) {
@@ -46,15 +46,15 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 	broken := etcdset.Template(etcdset.ToImage("quay.io/coreos/etcd-missing:v3.6.16"))
 
 	p.plugin("pause", "etcd")
-	p.waitFor("no pause", func(v observer.View) bool { return v.Set.Annotations[events.AnnotationPaused] != "" })
+	p.waitFor("no pause", func(v observer.View) bool { return v.Set.Annotations[keys.AnnotationPaused] != "" })
 	replace(broken)
-	haltedBy(roll.ReasonRecordLost)
+	haltedBy(rollout.ReasonRecordLost)
 	hasBrokenPods(0)
 
 	p.plugin("resume", "etcd")
-	haltedBy(roll.ReasonPodBroken)
+	haltedBy(rollout.ReasonPodBroken)
 	replace(broken)
-	haltedBy(roll.ReasonPodBroken)
+	haltedBy(rollout.ReasonPodBroken)
 	if out, err := p.tries("kubectl etcdroll wait etcd --timeout=30s"); err == nil || !strings.Contains(out, "etcd-2") {
 		t.Errorf("wait: %v: %s", err, out)
 	}

@@ -16,9 +16,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -80,7 +81,7 @@ func (s *testbed) waitServed(trigger *product.Part, value int) {
 // Staging is paused in its rollout. An event that has let production begin its previous rollout arrives twice more.
 func TestALateEventDoesNotLetALaterWaveBegin(t *testing.T) {
 	t.Parallel()
-	production := newTestbed(t, optionsWith(func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationWave] = "1" }))
+	production := newTestbed(t, optionsWith(func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationWave] = "1" }))
 	staging := production.addSmallSet("staging", oneMember())
 	installation := production.installRights()
 	_, function := production.startPrograms(installation)
@@ -98,7 +99,7 @@ func TestALateEventDoesNotLetALaterWaveBegin(t *testing.T) {
 	staging.plugin("pause", staging.set.Name)
 	staging.startRollout(etcdset.WithEnv("RELEASE", "2"))
 	production.startRollout(etcdset.WithEnv("RELEASE", "2"))
-	production.waitFor("production does not wait for staging", hasReason(roll.ReasonWaitingForWave))
+	production.waitFor("production does not wait for staging", hasReason(rollout.ReasonWaitingForWave))
 	sender, err := installation.Sender(t.Context(), function.URL, product.TriggerAccount)
 	production.must(err)
 	for range 2 {
@@ -137,7 +138,7 @@ func TestAPostedResumeDoesNotExceedTheLimit(t *testing.T) {
 	s.wantResumed(s.postResume(function.URL, events.TypeResume, halt, inHeaders))
 	isReplaced := func(v observer.View) bool { return v.Pods[1].UID != next.UID }
 	s.waitFor("the resumed rollout neither waits nor goes on", func(v observer.View) bool {
-		return hasReason(roll.ReasonWaitingForTurn)(v) || isReplaced(v)
+		return hasReason(rollout.ReasonWaitingForTurn)(v) || isReplaced(v)
 	})
 	checkDeletions(t, s.report(), map[int]int{2: 1})
 
@@ -207,15 +208,15 @@ func readyAfter(seconds int32) func(*corev1.PodTemplateSpec) {
 	return func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].ReadinessProbe.InitialDelaySeconds = seconds }
 }
 
-func hasReason(reason roll.Reason) func(observer.View) bool {
-	return func(v observer.View) bool { return v.Set.Annotations[events.AnnotationReason] == string(reason) }
+func hasReason(reason rollout.Reason) func(observer.View) bool {
+	return func(v observer.View) bool { return v.Set.Annotations[keys.AnnotationReason] == string(reason) }
 }
 
 // waitNextHalt returns the ID of the halt after this one, once all pods are Ready again.
 func (s *testbed) waitNextHalt(previous string) (id string) {
 	s.Helper()
 	s.waitFor("no new halt with Ready pods", func(v observer.View) bool {
-		id = v.Set.Annotations[events.AnnotationHaltID]
+		id = v.Set.Annotations[keys.AnnotationHaltID]
 		return isHalted(v) && id != previous && v.AllUp()
 	})
 	return id

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -69,7 +69,7 @@ func TestPlanSaysWhatTheFunctionDoesWithEverydayChanges(t *testing.T) {
 		p.edits(etcdset.Template(func(t *corev1.PodTemplateSpec) { *t = *sound }))
 	}
 	s.startRollout(withTracing)
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.ChangeSafe, "Secret tracing")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.ChangeSafe, "Secret tracing")
 	s.checkContains(s.pluginExits(exitStop, "plan", "etcd"), "tracing")
 	s.checkContains(s.plugin("status", "etcd"), "tracing")
 }
@@ -131,13 +131,13 @@ func TestTheWayFrom35WithTheV2APITo37CrashesNoMember(t *testing.T) {
 	}
 	const usual = "--snapshot-count=10000"
 	apply("3.6.16", usual)
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.ChangeSafe, "--enable-v2", "--snapshot-count=1")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.ChangeSafe, "--enable-v2", "--snapshot-count=1")
 	apply("3.5.35", "--snapshot-count=1")
 	checkEachPodReplacedOnce(t, s.waitConverged())
 	apply("3.6.16", usual)
 	checkEachPodReplacedOnce(t, s.waitConverged())
 	apply("3.7.3", usual)
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.ChangeSafe, "--snapshot-count=1")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.ChangeSafe, "--snapshot-count=1")
 	apply("3.6.16", "--snapshot-count=1")
 	checkEachPodReplacedOnce(t, s.waitConverged())
 	apply("3.7.3", usual)
@@ -156,7 +156,7 @@ func TestARehearsalFindsTheVersionThatATagHides(t *testing.T) {
 	s.waitConverged()
 	s.moveLeaderTo(0)
 	s.startRollout(etcdset.ToImage("mirror.example/etcd:edge"))
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.UpgradeSupported, "3.5.35", "3.7")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.UpgradeSupported, "3.5.35", "3.7")
 	s.startRollout(etcdset.ToImage("mirror.example/etcd:stable"))
 	s.waitCleanRollout()
 	s.waitVersion("3.6.16")

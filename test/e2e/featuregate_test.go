@@ -6,8 +6,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -61,7 +61,7 @@ func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 	s.moveLeaderTo(2)
 	s.startRollout(etcdset.ToVersion("3.7.3"))
 	if isApplied {
-		s.waitBlockedBy(roll.ReasonStatefulSetUnsupported, guard.StatefulSetSupported, "maxUnavailable", "2")
+		s.waitBlockedBy(rollout.ReasonStatefulSetUnsupported, guard.StatefulSetSupported, "maxUnavailable", "2")
 		s.must(s.set.Apply(s.ctx, parallelWithMaxUnavailable(1)))
 	}
 	s.checkFewestMoves(s.waitCleanRollout())

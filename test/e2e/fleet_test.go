@@ -10,8 +10,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/scale/rollouts"
@@ -49,7 +49,7 @@ func TestFleetRollsInWaves(t *testing.T) {
 	}
 	second := sets[1] // the first StatefulSet of the second wave
 	second.must(second.observer.Until(second.ctx, rolloutTimeout, "the StatefulSet does not show that it waits", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationReason] == string(roll.ReasonWaitingForWave)
+		return v.Set.Annotations[keys.AnnotationReason] == string(rollout.ReasonWaitingForWave)
 	}))
 	timeout := rolloutTimeout + time.Duration(*fleetSize)*time.Minute
 	for _, s := range sets {
@@ -103,7 +103,7 @@ func checkWaves(t *testing.T, s rollouts.Summary, maxRolling int) {
 func fleetOptions(i int) etcdset.Options {
 	o := quickOptionsNamed(fmt.Sprintf("etcd-w%d-%02d", i%waveCount, i))
 	o.Modify = func(set *appsv1.StatefulSet) {
-		set.Annotations[events.AnnotationWave] = strconv.Itoa(i % waveCount)
+		set.Annotations[keys.AnnotationWave] = strconv.Itoa(i % waveCount)
 	}
 	return o
 }

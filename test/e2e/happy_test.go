@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -67,7 +67,7 @@ func TestARolloutMovesTheLeaderAsLittleAsPossible(t *testing.T) {
 			s.startRollout(etcdset.ToVersion("3.7.3"))
 			r := s.waitCleanRollout()
 			checkMoves(t, r, moves)
-			if got := r.Final.Set.Annotations[events.AnnotationConverged]; got != "r1" {
+			if got := r.Final.Set.Annotations[keys.AnnotationConverged]; got != "r1" {
 				t.Errorf("release token %q is marked converged, want r1", got)
 			}
 		})
@@ -130,7 +130,7 @@ func TestANewStatefulSetNeedsNoRestart(t *testing.T) {
 			t.Errorf("pod %d restarted %d times", pod.Index, pod.Restarts)
 		}
 	}
-	if got := r.Final.Set.Annotations[events.AnnotationConverged]; got != "first" {
+	if got := r.Final.Set.Annotations[keys.AnnotationConverged]; got != "first" {
 		t.Errorf("release token %q is marked converged, want first", got)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/audit"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -45,13 +45,13 @@ func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
 	s.waitUntil(rolloutTimeout, "the rollout does not halt", func() bool {
 		set, err := sets.Get(s.ctx, s.set.Name, metav1.GetOptions{})
 		s.must(err)
-		if message := set.Annotations[events.AnnotationMessage]; message != status[events.AnnotationMessage] {
+		if message := set.Annotations[keys.AnnotationMessage]; message != status[keys.AnnotationMessage] {
 			t.Log(message)
 		}
 		status = set.Annotations
-		return status[events.AnnotationHaltID] != ""
+		return status[keys.AnnotationHaltID] != ""
 	})
-	s.checkContains(status[events.AnnotationMessage], "hooks.afterEach", "etcd-2", "BackoffLimitExceeded", "exit code")
+	s.checkContains(status[keys.AnnotationMessage], "hooks.afterEach", "etcd-2", "BackoffLimitExceeded", "exit code")
 	if n := s.countJobsAndTheirPods(); n < 2 {
 		t.Errorf("%d objects; the failed Job and its pod must stay", n)
 	}
@@ -59,7 +59,7 @@ func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
 	repair := `[{"op":"replace","path":"/spec/jobTemplate/spec/template/spec/containers/0/args/0","value":"--version"}]`
 	_, err = shared.Client.BatchV1().CronJobs(s.namespace).Patch(s.ctx, "etcd-check", types.JSONPatchType, []byte(repair), metav1.PatchOptions{})
 	s.must(err)
-	resume := `{"metadata":{"annotations":{"` + events.AnnotationResume + `":"` + status[events.AnnotationHaltID] + `"}}}`
+	resume := `{"metadata":{"annotations":{"` + keys.AnnotationResume + `":"` + status[keys.AnnotationHaltID] + `"}}}`
 	_, err = sets.Patch(s.ctx, s.set.Name, types.MergePatchType, []byte(resume), metav1.PatchOptions{})
 	s.must(err)
 	checkEachPodReplacedOnce(t, s.waitSafeEnd())
@@ -87,7 +87,7 @@ func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
 func (s *testbed) createEtcdCronJob(name, flag string) {
 	s.Helper()
 	cronJob := &batchv1.CronJob{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{events.AnnotationStatefulSet: s.set.Name}},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{keys.AnnotationStatefulSet: s.set.Name}},
 		Spec:       batchv1.CronJobSpec{Schedule: "@yearly", Suspend: new(true)},
 	}
 	cronJob.Spec.JobTemplate.Spec = batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
@@ -100,7 +100,7 @@ func (s *testbed) createEtcdCronJob(name, flag string) {
 
 func (s *testbed) countJobsAndTheirPods() int {
 	s.Helper()
-	ours := metav1.ListOptions{LabelSelector: events.LabelJob}
+	ours := metav1.ListOptions{LabelSelector: keys.LabelJob}
 	jobs, err := shared.Client.BatchV1().Jobs(s.namespace).List(s.ctx, ours)
 	s.must(err)
 	pods, err := shared.Client.CoreV1().Pods(s.namespace).List(s.ctx, ours)

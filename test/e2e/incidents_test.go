@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
@@ -94,7 +94,7 @@ func TestTheBrokenMemberGetsTheFixFirst(t *testing.T) {
 			// Until the repaired member has proved the new template, a deleted pod gets the old one.
 			// The new one is also current for a moment during the repair. Paused shows that the repair is over.
 			s.waitFor("the proven template does not become the current one", func(v observer.View) bool {
-				paused := roll.Reason(v.Set.Annotations[events.AnnotationReason]) == roll.ReasonPaused
+				paused := rollout.Reason(v.Set.Annotations[keys.AnnotationReason]) == rollout.ReasonPaused
 				return paused && v.Set.CurrentRevision == v.Set.UpdateRevision
 			})
 			repaired := s.observer.Pod(0).UID
@@ -151,7 +151,7 @@ func TestAHigherQuotaRollsOutUnderTheAlarm(t *testing.T) {
 				} else {
 					p.types(command)
 				}
-			}, roll.ReasonOutOfSpace)
+			}, rollout.ReasonOutOfSpace)
 			if times != 1 {
 				t.Errorf("the alarm had to be disarmed %d times, want once", times)
 			}
@@ -238,17 +238,17 @@ func TestAHaltForASlowNodeEnds(t *testing.T) {
 			s.moveLeaderTo(0)
 			s.startRollout(needsRoom)
 			s.waitFor("the rollout is not halted", isHalted)
-			halt := s.observer.Set().Annotations[events.AnnotationHaltID]
+			halt := s.observer.Set().Annotations[keys.AnnotationHaltID]
 			p := s.newPerson()
 			p.types("kubectl label pods --all room=yes")
 			if !autoResume {
 				s.waitFor("the record does not say that the cause is gone", func(v observer.View) bool {
-					return isHalted(v) && strings.Contains(v.Set.Annotations[events.AnnotationRollout], `"causeGone":true`)
+					return isHalted(v) && strings.Contains(v.Set.Annotations[keys.AnnotationRollout], `"causeGone":true`)
 				})
-				if v := s.observer.View(); v.Set.Annotations[events.AnnotationHaltID] != halt || isUpdated(v, 1) {
+				if v := s.observer.View(); v.Set.Annotations[keys.AnnotationHaltID] != halt || isUpdated(v, 1) {
 					t.Errorf("the halt has not lasted: %s", v)
 				}
-				p.types(s.waitPrinted(roll.ReasonUnschedulable))
+				p.types(s.waitPrinted(rollout.ReasonUnschedulable))
 			}
 			checkDeletions(t, s.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
 		})

@@ -11,8 +11,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -107,11 +107,11 @@ func (p *person) appliesAgainAndAgain() (stop func()) {
 
 // printedCommand returns the command at the end of etcdroll's message, if the rollout has stopped for one of
 // these reasons.
-func printedCommand(v observer.View, reasons ...roll.Reason) string {
-	if !slices.Contains(reasons, roll.Reason(v.Set.Annotations[events.AnnotationReason])) {
+func printedCommand(v observer.View, reasons ...rollout.Reason) string {
+	if !slices.Contains(reasons, rollout.Reason(v.Set.Annotations[keys.AnnotationReason])) {
 		return ""
 	}
-	parts := strings.Split(v.Set.Annotations[events.AnnotationMessage], "run: ")
+	parts := strings.Split(v.Set.Annotations[keys.AnnotationMessage], "run: ")
 	if len(parts) == 1 {
 		return ""
 	}
@@ -119,7 +119,7 @@ func printedCommand(v observer.View, reasons ...roll.Reason) string {
 }
 
 // waitPrinted waits until etcdroll prints a command for one of these reasons, and returns it.
-func (s *testbed) waitPrinted(reasons ...roll.Reason) (command string) {
+func (s *testbed) waitPrinted(reasons ...rollout.Reason) (command string) {
 	s.Helper()
 	s.waitFor(fmt.Sprintf("etcdroll prints no command for %v", reasons), func(v observer.View) bool {
 		command = printedCommand(v, reasons...)
@@ -130,7 +130,7 @@ func (s *testbed) waitPrinted(reasons ...roll.Reason) (command string) {
 
 // onPrinted calls run each time that etcdroll prints a command for one of these reasons, until the rollout has
 // converged. It returns how often.
-func (s *testbed) onPrinted(run func(command string), reasons ...roll.Reason) (times int) {
+func (s *testbed) onPrinted(run func(command string), reasons ...rollout.Reason) (times int) {
 	s.Helper()
 	const tooOften = 6
 	for last := ""; times < tooOften; times++ {

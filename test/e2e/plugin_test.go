@@ -15,10 +15,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -91,7 +92,7 @@ func (s *testbed) pluginJSON(into any, wantCode int, args ...string) {
 
 // shownStatus is the output of `kubectl etcdroll status -o json`.
 type shownStatus struct {
-	Phase                   roll.Phase
+	Phase                   rollout.Phase
 	Paused, Unauthenticated bool
 	Updated, Replicas       int
 	MovesToCome             int `json:"leaderMovesToCome"`
@@ -101,7 +102,7 @@ type shownStatus struct {
 type shownMember struct{ Pod, Revision, Ready, Role string }
 
 // is says whether the status has this phase, and this many of three pods are updated.
-func (s shownStatus) is(phase roll.Phase, updated int) bool {
+func (s shownStatus) is(phase rollout.Phase, updated int) bool {
 	return s.Phase == phase && s.Updated == updated && s.Replicas == 3
 }
 
@@ -147,11 +148,11 @@ func (s *testbed) watchStatus(name string) (stop func() []shownStatus) {
 func (s *testbed) checkWatched(list []shownStatus) {
 	s.Helper()
 	for what, shows := range map[string]func(shownStatus) bool{
-		"the rollout":    func(v shownStatus) bool { return v.Phase == roll.PhaseRolling },
+		"the rollout":    func(v shownStatus) bool { return v.Phase == rollout.PhaseRolling },
 		"the new etcd-0": func(v shownStatus) bool { return v.member("etcd-0").Revision == "new" },
 		"the new etcd-1": func(v shownStatus) bool { return v.member("etcd-1").Revision == "new" },
 		"the new etcd-2": func(v shownStatus) bool { return v.member("etcd-2").Revision == "new" },
-		"the end":        func(v shownStatus) bool { return v.is(roll.PhaseConverged, 3) },
+		"the end":        func(v shownStatus) bool { return v.is(rollout.PhaseConverged, 3) },
 	} {
 		if !slices.ContainsFunc(list, shows) {
 			s.Errorf("status -w has not shown %s: %+v", what, list)
@@ -195,7 +196,7 @@ func (s *testbed) adopt() {
 	if dryRun.Answer != answerReady || dryRun.Result == resultAdopted {
 		s.Errorf("dry run: %+v", dryRun)
 	}
-	s.checkContains(strings.Join(dryRun.Changes, "\n"), events.LabelManaged+`: "" -> "true"`, "partition: 0 -> 3")
+	s.checkContains(strings.Join(dryRun.Changes, "\n"), keys.LabelManaged+`: "" -> "true"`, "partition: 0 -> 3")
 	if now := s.observer.Set(); now.Partition != before.Partition || now.Generation != before.Generation {
 		s.Errorf("a dry run changed the StatefulSet: partition %d, generation %d", now.Partition, now.Generation)
 	}
@@ -221,7 +222,7 @@ func (s *testbed) checkAdopted() {
 	set, err := shared.Client.AppsV1().StatefulSets(s.namespace).Get(s.ctx, "etcd", getOptions)
 	s.must(err)
 	partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition
-	if partition != 3 || set.Labels[events.LabelManaged] != "true" || set.Annotations[events.AnnotationConfig] != "etcd-etcdroll" {
+	if partition != 3 || set.Labels[keys.LabelManaged] != "true" || set.Annotations[keys.AnnotationConfig] != "etcd-etcdroll" {
 		s.Errorf("after adopt: partition %d, labels %v, annotations %v", partition, set.Labels, set.Annotations)
 	}
 	for _, e := range set.ManagedFields {
@@ -241,7 +242,7 @@ func TestThePluginShowsPausesAndResumesARollout(t *testing.T) {
 	s.startEtcdroll()
 	s.checkContains(s.plugin("wait", "etcd", "--timeout=90s"), s.observer.Set().UpdateRevision)
 	s.checkContains(s.plugin("status", "--all-namespaces"), s.namespace, "Converged")
-	s.checkContains(s.pluginExits(exitError, "resume", "etcd"), string(roll.PhaseConverged), "status etcd -n "+s.namespace)
+	s.checkContains(s.pluginExits(exitError, "resume", "etcd"), string(rollout.PhaseConverged), "status etcd -n "+s.namespace)
 
 	// The template changes while the StatefulSet is paused, so the rollout does not start yet.
 	s.moveLeaderTo(2)
@@ -252,11 +253,11 @@ func TestThePluginShowsPausesAndResumesARollout(t *testing.T) {
 	s.must(s.set.Edit(s.ctx, etcdset.ToVersion("3.7.3")))
 	s.waitNewRevision()
 	s.must(s.observer.Until(s.ctx, startTimeout, "the StatefulSet is not marked as paused", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhasePaused)
+		return v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhasePaused)
 	}))
-	s.checkContains(s.plugin("status", "etcd"), string(roll.PhasePaused), "etcd-2")
+	s.checkContains(s.plugin("status", "etcd"), string(rollout.PhasePaused), "etcd-2")
 	paused := s.shownStatus()
-	if m := paused.member("etcd-2"); !paused.is(roll.PhasePaused, 0) || paused.MovesToCome != 2 || m.Revision != "old" || m.Role != "leader" {
+	if m := paused.member("etcd-2"); !paused.is(rollout.PhasePaused, 0) || paused.MovesToCome != 2 || m.Revision != "old" || m.Role != "leader" {
 		t.Errorf("status of the paused rollout: %+v", paused)
 	}
 	s.checkPlan()
@@ -287,7 +288,7 @@ type shownEvent struct{ At, Reason string }
 func (s *testbed) checkHistory() []shownEvent {
 	s.Helper()
 	var history struct {
-		Rollouts []roll.Summary
+		Rollouts []rollout.Summary
 		Recent   []shownEvent
 	}
 	s.pluginJSON(&history, exitDone, "history", "etcd")
@@ -296,7 +297,7 @@ func (s *testbed) checkHistory() []shownEvent {
 	}
 	r := history.Rollouts[len(history.Rollouts)-1]
 	finished := !r.Ended.IsZero() && !r.Superseded
-	wasPaused := slices.ContainsFunc(r.Stops, func(stop roll.Stop) bool { return stop.Phase == roll.PhasePaused })
+	wasPaused := slices.ContainsFunc(r.Stops, func(stop rollout.Stop) bool { return stop.Phase == rollout.PhasePaused })
 	if !finished || !wasPaused || r.LeaderMoves != 2 || r.UnplannedElections != 0 || r.Pods[2].Ready.IsZero() {
 		s.Errorf("last rollout of the history: %+v", r)
 	}
@@ -319,7 +320,7 @@ type (
 )
 
 // passes says whether the gate passes, and has measured this value.
-func (p shownPlan) passes(gate guard.Gate, value string) bool {
+func (p shownPlan) passes(gate snapshot.Gate, value string) bool {
 	return slices.ContainsFunc(p.Gates, func(g shownGate) bool {
 		return g.Gate == string(gate) && g.Verdict == "pass" && strings.Contains(g.Measured, value)
 	})
@@ -361,19 +362,19 @@ func TestThePluginShowsAHalt(t *testing.T) {
 	s.startEtcdroll()
 	s.waitConverged()
 	s.haltOnMissingImage()
-	id := s.observer.Set().Annotations[events.AnnotationHaltID]
+	id := s.observer.Set().Annotations[keys.AnnotationHaltID]
 	s.checkContains(s.pluginExits(exitStop, "wait", "etcd", "--timeout=30s"), "PodBroken", "etcd-2", "rollout undo statefulset etcd -n "+s.namespace)
 	s.checkContains(s.pluginExits(exitStop, "plan", "etcd"), "Halted", "PodBroken")
 	s.checkContains(s.plugin("status", "etcd"), "Halted", "etcd-2", "resume etcd -n "+s.namespace)
 	halted := s.shownStatus()
-	if m := halted.member("etcd-2"); !halted.is(roll.PhaseHalted, 1) || m.Revision != "new" || m.Ready != "no" {
+	if m := halted.member("etcd-2"); !halted.is(rollout.PhaseHalted, 1) || m.Revision != "new" || m.Ready != "no" {
 		t.Errorf("status of the halted rollout: %+v", halted)
 	}
 	s.checkContains(s.pluginExits(exitError, "resume", "etcd", "--halt-id=other"), id)
 	const nextPod = "etcd-"
 	s.checkContains(s.plugin("resume", "etcd"), "PodBroken", nextPod)
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the halt is not cleared", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationHaltID] != id
+		return v.Set.Annotations[keys.AnnotationHaltID] != id
 	}))
 }
 

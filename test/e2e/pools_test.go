@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -45,7 +45,7 @@ func TestAMemberWhosePoolIsGoneGetsTheNewOneAfterItsRehearsal(t *testing.T) {
 	s.waitSuccessor(evicted)
 	s.startRollout(on("new"))
 	s.waitFor("no rehearsal runs for the pod without a node", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationReason] == "Rehearsing" && v.Pods[1].Node == ""
+		return v.Set.Annotations[keys.AnnotationReason] == "Rehearsing" && v.Pods[1].Node == ""
 	})
 	if r := s.waitSafeEnd(); r.Deletions[0] != 1 || r.Deletions[2] != 1 {
 		t.Errorf("deletions: %v", r.Deletions)

@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -68,7 +68,7 @@ func TestARehearsalKeepsBadTemplatesFromEveryMember(t *testing.T) {
 	for _, bad := range badTemplates {
 		rollOut(bad.change)
 		s.overrideChangeSafe() // this gate finds a missing ServiceAccount before the rehearsal does
-		s.waitBlocked(roll.ReasonRehearsalFailed, bad.words)
+		s.waitBlocked(rollout.ReasonRehearsalFailed, bad.words)
 	}
 	s.reportFrom = start
 	if r := s.report(); len(r.Deletions)+len(r.Unlocks)+r.MaxMembersDown+r.MaxPodsDown > 0 {
@@ -80,7 +80,7 @@ func TestARehearsalKeepsBadTemplatesFromEveryMember(t *testing.T) {
 	s.checkNoRehearsalIsLeft()
 
 	rollOut(withSecret("late"))
-	s.waitBlocked(roll.ReasonRehearsalFailed, `secret "late" not found`)
+	s.waitBlocked(rollout.ReasonRehearsalFailed, `secret "late" not found`)
 	s.writeSecret("late", nil)
 	s.waitCleanRollout()
 	s.checkNoRehearsalIsLeft()
@@ -107,7 +107,7 @@ func (s *testbed) overrideChangeSafe() {
 		return set.Status.ObservedGeneration == set.Generation
 	})
 	s.kubectl("annotate", "--overwrite", "statefulset", s.set.Name, fmt.Sprintf("%s=gate=%s,revision=%s,until=%s,reason=test",
-		events.AnnotationOverride, guard.ChangeSafe, revision, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
+		keys.AnnotationOverride, guard.ChangeSafe, revision, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
 }
 
 func (s *testbed) checkNoRehearsalIsLeft() {

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
@@ -26,7 +26,7 @@ func TestAPersonGivesABrokenPodTheNewTemplate(t *testing.T) {
 			s.moveLeaderTo(2)
 			s.runOutOfMemory(0)
 			s.startRollout(withMemory("512Mi"))
-			repair(s.newPerson(), s.waitPrinted(roll.ReasonOtherPodBroken))
+			repair(s.newPerson(), s.waitPrinted(rollout.ReasonOtherPodBroken))
 			checkDeletions(t, s.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
 		})
 	}
@@ -54,8 +54,8 @@ func TestTheRunbooksLockAStatefulSetAndResumeAHalt(t *testing.T) {
 
 			s.startEtcdroll()
 			s.waitFor("the rollout is not halted", isHalted)
-			s.checkContains(p.follows("quorum-status"), string(roll.ReasonUnschedulable))
-			s.checkContains(p.follows("describe-statefulset"), string(roll.ReasonUnschedulable))
+			s.checkContains(p.follows("quorum-status"), string(rollout.ReasonUnschedulable))
+			s.checkContains(p.follows("describe-statefulset"), string(rollout.ReasonUnschedulable))
 			p.types("kubectl delete pod etcd-2")
 			s.waitFor("etcd-2 does not run the old template again", func(v observer.View) bool { return v.AllUp() && !isUpdated(v, 2) })
 			p.types("kubectl label pods --all room=yes")

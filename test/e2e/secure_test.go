@@ -15,9 +15,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -92,7 +92,7 @@ func (s *testbed) enableAuth() {
 // allowSecretFor adds an annotation to the Secret, so that etcdroll may use it for this StatefulSet.
 func (s *testbed) allowSecretFor(secret, set string) {
 	s.Helper()
-	_, err := shared.Kubectl(s.ctx, nil, "-n", s.namespace, "annotate", "secret", secret, events.AnnotationStatefulSet+"="+set)
+	_, err := shared.Kubectl(s.ctx, nil, "-n", s.namespace, "annotate", "secret", secret, keys.AnnotationStatefulSet+"="+set)
 	s.must(err)
 }
 
@@ -117,24 +117,24 @@ func (s *testbed) writeSecret(name string, data map[string][]byte) {
 
 // waitBlocked waits until etcdroll blocks the rollout for this reason, with a message that has these
 // names and values. It checks that etcdroll has not touched any pod.
-func (s *testbed) waitBlocked(reason roll.Reason, values ...string) {
+func (s *testbed) waitBlocked(reason rollout.Reason, values ...string) {
 	s.Helper()
 	const anyGate = ""
 	s.waitBlockedBy(reason, anyGate, values...)
 }
 
 // waitBlockedBy is like waitBlocked, and this gate must fail.
-func (s *testbed) waitBlockedBy(reason roll.Reason, gate guard.Gate, values ...string) {
+func (s *testbed) waitBlockedBy(reason rollout.Reason, gate snapshot.Gate, values ...string) {
 	s.Helper()
 	failure := fmt.Sprintf("the rollout is not blocked with reason %s, gate %q and values %q", reason, gate, values)
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, failure, func(v observer.View) bool {
 		written := v.Set.Annotations
-		isBlocked := written[events.AnnotationPhase] == string(roll.PhaseBlocked) && written[events.AnnotationReason] == string(reason)
+		isBlocked := written[keys.AnnotationPhase] == string(rollout.PhaseBlocked) && written[keys.AnnotationReason] == string(reason)
 		gateFails := gate == "" || slices.Contains(v.Set.Record().BlockedBy, string(gate))
-		missing := slices.ContainsFunc(values, func(value string) bool { return !strings.Contains(written[events.AnnotationMessage], value) })
+		missing := slices.ContainsFunc(values, func(value string) bool { return !strings.Contains(written[keys.AnnotationMessage], value) })
 		return v.Set.ObservedGeneration == v.Set.Generation && isBlocked && gateFails && !missing
 	}))
-	s.Log(s.observer.Set().Annotations[events.AnnotationMessage])
+	s.Log(s.observer.Set().Annotations[keys.AnnotationMessage])
 	r := s.report()
 	checkSafe(s.T, r)
 	checkDeletions(s.T, r, map[int]int{})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -42,10 +43,10 @@ func TestEventsNeedTheRightServiceAccount(t *testing.T) {
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
 
 	// A person can resume it with the documented command.
-	halt := s.observer.Set().Annotations[events.AnnotationHaltID]
+	halt := s.observer.Set().Annotations[keys.AnnotationHaltID]
 	s.runBlock("resume-by-event", "FUNCTION="+function.URL, "HOME_NS="+s.namespace)
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the halt was not resumed", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationHaltID] != halt
+		return v.Set.Annotations[keys.AnnotationHaltID] != halt
 	}))
 }
 
@@ -89,7 +90,7 @@ func (s *testbed) checkOthersCannotStartRollout(installation *product.Installati
 	}
 
 	after := s.observer.Set()
-	if after.Annotations[events.AnnotationRollout] != before.Annotations[events.AnnotationRollout] || !after.Locked() {
+	if after.Annotations[keys.AnnotationRollout] != before.Annotations[keys.AnnotationRollout] || !after.Locked() {
 		s.Errorf("refused events changed the StatefulSet: %v", after.Annotations)
 	}
 }
@@ -111,16 +112,16 @@ func TestNoAuthenticationIsShown(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
 	installation := s.installRights()
-	installation.Env = []string{"ETCDROLL_AUTHENTICATION=" + events.AuthenticationNone}
+	installation.Env = []string{"ETCDROLL_AUTHENTICATION=" + keys.AuthenticationNone}
 	function := s.mustStart(installation.StartFunction())
 	trigger := s.mustStart(installation.StartTrigger(function.URL, "--leader-elect=false"))
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the annotation does not show that authentication is off", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationAuthentication] == events.AuthenticationNone
+		return v.Set.Annotations[keys.AnnotationAuthentication] == keys.AuthenticationNone
 	}))
 	if shown := s.shownStatus(); !shown.Unauthenticated {
 		t.Errorf("the status does not show that authentication is off: %+v", shown)
 	}
-	s.checkContains(s.plugin("status", s.set.Name), "--authentication="+events.AuthenticationNone)
+	s.checkContains(s.plugin("status", s.set.Name), "--authentication="+keys.AuthenticationNone)
 	scraped, err := http.Get(trigger.URL + "/metrics")
 	s.must(err)
 	defer func() { _ = scraped.Body.Close() }()

@@ -3,8 +3,8 @@ package e2e
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -24,7 +24,7 @@ func TestAMoveThatStrandsAFollowerIsUndone(t *testing.T) {
 	s.must(fault.Separate(s.ctx, s.observer.Pod(0), s.observer.Pod(1)))
 	s.startRollout(etcdset.ToVersion("3.7.3"))
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
-	if annotations := s.observer.Set().Annotations; annotations[events.AnnotationReason] != string(roll.ReasonLeaderMoveFailed) {
+	if annotations := s.observer.Set().Annotations; annotations[keys.AnnotationReason] != string(rollout.ReasonLeaderMoveFailed) {
 		t.Errorf("halted with %v", annotations)
 	}
 	s.waitUntil(startTimeout, "not all members follow etcd-2 again", func() bool {

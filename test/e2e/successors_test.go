@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -75,7 +75,7 @@ func TestPeerTLSIsSwitchedOnInTheDocumentedWay(t *testing.T) {
 			*t = *template.DeepCopy()
 			harmful(t)
 		})
-		s.waitBlockedBy(roll.ReasonGatesFailed, guard.ChangeSafe, value)
+		s.waitBlockedBy(rollout.ReasonGatesFailed, guard.ChangeSafe, value)
 	}
 	if current := s.observer.Set().CurrentRevision; current != sound {
 		t.Fatalf("the current revision is %s, was %s", current, sound)

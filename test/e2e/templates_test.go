@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -72,7 +72,7 @@ func (s *testbed) beforeDrain() *person {
 }
 
 func waitsForWindow(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationReason] == string(roll.ReasonWaitingForWindow)
+	return v.Set.Annotations[keys.AnnotationReason] == string(rollout.ReasonWaitingForWindow)
 }
 
 // On the template that repairs etcd-0, its pod is Ready, but its member reaches no peer. With that template, a second

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/audit"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -69,7 +69,7 @@ func TestAMissingKeyInTheSecretIsNamed(t *testing.T) {
 	s.startWriter(writesPerSecond)
 	s.startEtcdroll()
 	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.waitBlocked(roll.ReasonCredentialsInvalid, podspec.KeyRef{Kind: "Secret", Name: "client-tls", Key: "tls.key"}.String())
+	s.waitBlocked(rollout.ReasonCredentialsInvalid, podspec.KeyRef{Kind: "Secret", Name: "client-tls", Key: "tls.key"}.String())
 	s.writeSecret("client-tls", complete)
 	s.waitCleanRollout()
 	s.waitVersion("3.7.3")

@@ -5,8 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -27,7 +27,7 @@ func TestAnUpgradeThatSkipsAMinorVersionIsRefused(t *testing.T) {
 	s.waitConverged()
 	s.moveLeaderTo(0)
 	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.UpgradeSupported, "3.5.35", "3.7.3")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.UpgradeSupported, "3.5.35", "3.7.3")
 	for _, change := range []func(*corev1.PodTemplateSpec){
 		etcdset.ToVersion("3.6.16"),
 		etcdset.WithEnv("ETCD_SNAPSHOT_COUNT", "1"),
@@ -50,7 +50,7 @@ func TestAnOldPatchVersionCannotBecomeTheNextMinor(t *testing.T) {
 	s.waitConverged()
 	s.moveLeaderTo(0)
 	s.startRollout(etcdset.ToVersion("3.6.16"))
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.UpgradeSupported, "3.5.24", "3.5.26")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.UpgradeSupported, "3.5.24", "3.5.26")
 	s.moveLeaderTo(1)
 	s.startRollout(etcdset.ToVersion("3.5.35"))
 	s.checkFewestMoves(s.waitCleanRollout())
@@ -67,7 +67,7 @@ func TestADowngradeMustBeEnabledFirst(t *testing.T) {
 	s.waitConverged()
 	s.moveLeaderTo(0)
 	s.startRollout(etcdset.ToVersion("3.5.35"))
-	s.waitBlockedBy(roll.ReasonGatesFailed, guard.UpgradeSupported, "etcdctl downgrade enable 3.5")
+	s.waitBlockedBy(rollout.ReasonGatesFailed, guard.UpgradeSupported, "etcdctl downgrade enable 3.5")
 	s.must(s.set.EnableDowngrade(s.ctx, "3.5"))
 	s.checkFewestMoves(s.waitCleanRollout())
 	s.waitVersion("3.5.35")

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -86,7 +86,7 @@ func (s *documentTestbed) checkContains(text string, wants ...string) {
 func (s *documentTestbed) checkConverged(output string) {
 	s.Helper()
 	set := s.getSet()
-	if !events.IsManaged(set.Labels) || set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
+	if !keys.IsManaged(set.Labels) || set.Annotations[keys.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		s.Errorf("revision %s has not converged: labels %v, annotations %v", set.Status.UpdateRevision, set.Labels, set.Annotations)
 	}
 	s.checkContains(output, set.Status.UpdateRevision)
@@ -95,14 +95,14 @@ func (s *documentTestbed) checkConverged(output string) {
 func (s *documentTestbed) migrateToEtcdroll() {
 	must(s.T, product.CreatePlaceholders(s.ctx, shared, s.namespace))
 	s.runBlock("script-config")
-	s.checkContains(s.runBlock("script-dry-run"), events.LabelManaged)
-	if set := s.getSet(); set.Labels[events.LabelManaged] != "" {
+	s.checkContains(s.runBlock("script-dry-run"), keys.LabelManaged)
+	if set := s.getSet(); set.Labels[keys.LabelManaged] != "" {
 		s.Errorf("a dry run set the label")
 	}
 	s.checkConverged(s.runBlock("script-adopt"))
 	s.reportFrom = s.observer.Mark()
 	s.checkConverged(s.runBlock("script-try"))
-	var history struct{ Rollouts []roll.Summary }
+	var history struct{ Rollouts []rollout.Summary }
 	must(s.T, json.Unmarshal([]byte(s.run("kubectl etcdroll history etcd -o json 2>/dev/null")), &history))
 	if n := len(history.Rollouts); n == 0 || history.Rollouts[n-1].UnplannedElections != 0 {
 		s.Errorf("want a last rollout without unplanned elections: %+v", history.Rollouts)
@@ -130,7 +130,7 @@ func (s *documentTestbed) unlockAndLock() {
 func (s *documentTestbed) waitForRelease() {
 	s.runBlock("pipeline-wait")
 	s.runBlock("pipeline-release")
-	if got := s.getSet().Annotations[events.AnnotationConverged]; got != "v42" {
+	if got := s.getSet().Annotations[keys.AnnotationConverged]; got != "v42" {
 		s.Errorf("converged release %q", got)
 	}
 }
@@ -138,11 +138,11 @@ func (s *documentTestbed) waitForRelease() {
 // pauseAndResume does it twice: without a rollout, and during one.
 func (s *documentTestbed) pauseAndResume() {
 	s.runBlock("pause-all")
-	if set := s.getSet(); set.Annotations[events.AnnotationPaused] != "true" {
+	if set := s.getSet(); set.Annotations[keys.AnnotationPaused] != "true" {
 		s.Error("not paused")
 	}
 	s.runBlock("unpause-all")
-	if set := s.getSet(); set.Annotations[events.AnnotationPaused] != "" {
+	if set := s.getSet(); set.Annotations[keys.AnnotationPaused] != "" {
 		s.Error("still paused")
 	}
 	must(s.T, s.set.Edit(s.ctx, etcdset.WithEnv("GENERATION", "3")))
@@ -150,11 +150,11 @@ func (s *documentTestbed) pauseAndResume() {
 	s.reportFrom = s.observer.Mark()
 	const waitUntilLocked = "kubectl wait statefulset/etcd --timeout=10m --for=jsonpath='{.spec.updateStrategy.rollingUpdate.partition}'=3"
 	s.checkContains(s.run("kubectl etcdroll pause etcd && "+waitUntilLocked), "kubectl etcdroll resume etcd", "condition met")
-	if !events.IsPaused(s.getSet().Annotations) {
+	if !keys.IsPaused(s.getSet().Annotations) {
 		s.Error("not paused by the plugin")
 	}
 	s.run("kubectl etcdroll resume etcd")
-	if events.IsPaused(s.getSet().Annotations) {
+	if keys.IsPaused(s.getSet().Annotations) {
 		s.Error("not resumed by the plugin")
 	}
 	s.waitCleanRollout()
@@ -182,13 +182,13 @@ func (s *documentTestbed) removeEtcdroll() {
 	s.waitUntil(startTimeout, "the StatefulSet is not unlocked", func(v observer.View) bool { return v.Set.Partition == 0 && v.AllUp() })
 	set := s.getSet()
 	for key := range set.Annotations {
-		if strings.HasPrefix(key, events.Prefix) {
+		if strings.HasPrefix(key, keys.Prefix) {
 			s.Errorf("annotation %s is left", key)
 		}
 	}
 	report, err := s.observer.Report(s.reportFrom)
 	must(s.T, err)
-	if len(report.Deletions) != 0 || set.Labels[events.LabelManaged] != "" {
+	if len(report.Deletions) != 0 || set.Labels[keys.LabelManaged] != "" {
 		s.Errorf("deletions %v, labels %v", report.Deletions, set.Labels)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -40,12 +40,12 @@ func (s *documentTestbed) reconcile(manifest map[string]any) {
 func (s *documentTestbed) wantKeys(after, want string) {
 	s.Helper()
 	set := s.getSet()
-	got := fmt.Sprintf("managed=%s paused=%s release=%s other=%s", set.Labels[events.LabelManaged],
-		set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationRelease], set.Annotations["other"])
+	got := fmt.Sprintf("managed=%s paused=%s release=%s other=%s", set.Labels[keys.LabelManaged],
+		set.Annotations[keys.AnnotationPaused], set.Annotations[keys.AnnotationRelease], set.Annotations["other"])
 	if got != want {
 		s.Errorf("after %s: %s, want %s", after, got, want)
 	}
-	if update := set.Spec.UpdateStrategy.RollingUpdate; events.IsManaged(set.Labels) && (update == nil || *update.Partition != 3) {
+	if update := set.Spec.UpdateStrategy.RollingUpdate; keys.IsManaged(set.Labels) && (update == nil || *update.Partition != 3) {
 		s.Errorf("after %s: the StatefulSet is not locked", after)
 	}
 }
@@ -101,7 +101,7 @@ func TestFluxDoesNotUndoThePrintedCommandForASecret(t *testing.T) {
 	s.reconcile(git)
 	secret, err := shared.Client.CoreV1().Secrets(s.namespace).Get(s.ctx, "user", metav1.GetOptions{})
 	must(t, err)
-	if got := secret.Annotations[events.AnnotationStatefulSet]; got != "etcd" {
+	if got := secret.Annotations[keys.AnnotationStatefulSet]; got != "etcd" {
 		t.Errorf("the Secret names %q", got)
 	}
 }

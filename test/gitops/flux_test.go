@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -47,7 +47,7 @@ func (s *testbed) manifestInGit(change func(*appsv1.StatefulSet)) *appsv1.Statef
 	set := s.getSet()
 	set.APIVersion, set.Kind = "apps/v1", "StatefulSet"
 	set.ManagedFields, set.UID, set.ResourceVersion, set.Generation, set.CreationTimestamp = nil, "", "", 0, metav1.Time{}
-	maps.DeleteFunc(set.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig && key != events.AnnotationRelease })
+	maps.DeleteFunc(set.Annotations, func(key, _ string) bool { return key != keys.AnnotationConfig && key != keys.AnnotationRelease })
 	change(set)
 	return set
 }
@@ -90,8 +90,8 @@ func TestFluxPutsPartitionBackEveryFewSeconds(t *testing.T) {
 	s.waitNewRevision()
 	haltID := ""
 	s.waitUntil(rolloutTimeout, "neither converged nor halted", func(v observer.View) bool {
-		if v.Set.Annotations[events.AnnotationReason] == string(roll.ReasonPartitionContention) {
-			haltID = v.Set.Annotations[events.AnnotationHaltID]
+		if v.Set.Annotations[keys.AnnotationReason] == string(rollout.ReasonPartitionContention) {
+			haltID = v.Set.Annotations[keys.AnnotationHaltID]
 		}
 		return haltID != "" || v.AllUpdated() && v.AllUp() && v.Set.MarkedConverged() && v.Set.Locked()
 	})
@@ -115,14 +115,14 @@ func TestFluxPutsPartitionBackEveryFewSeconds(t *testing.T) {
 
 func (s *testbed) checkMessageNames(tool string) {
 	s.Helper()
-	if message := s.getSet().Annotations[events.AnnotationMessage]; !strings.Contains(message, tool) {
+	if message := s.getSet().Annotations[keys.AnnotationMessage]; !strings.Contains(message, tool) {
 		s.Errorf("the message does not name %s: %q", tool, message)
 	}
 }
 
 func (s *testbed) resume(haltID string) {
 	s.Helper()
-	patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, events.AnnotationResume, haltID)
+	patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, keys.AnnotationResume, haltID)
 	_, err := shared.Client.AppsV1().StatefulSets(s.namespace).Patch(s.ctx, s.set.Name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	must(s.T, err)
 }

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -76,7 +76,7 @@ func TestHelmRollbackWaitsForTheRollout(t *testing.T) {
 	s.waitCleanRollout()
 	s.reportFrom = s.observer.Mark()
 	r.succeeds(r.run("rollback db"))
-	if set := s.getSet(); set.Annotations[events.AnnotationConvergedRevision] != first || set.Status.UpdatedReplicas != 3 {
+	if set := s.getSet(); set.Annotations[keys.AnnotationConvergedRevision] != first || set.Status.UpdatedReplicas != 3 {
 		t.Errorf("helm rollback ended too early: %+v", set.Status)
 	}
 	s.waitCleanRollout()
@@ -116,7 +116,7 @@ func TestHelmInTheMiddleOfAStep(t *testing.T) {
 			r, sets := newHelmRelease(t, namespace), shared.Client.AppsV1().StatefulSets(namespace)
 			r.succeeds(r.upgrade([]byte(c.manifest), c.install))
 			_, err = sets.Patch(t.Context(), "etcd", types.MergePatchType,
-				[]byte(`{"spec":{"updateStrategy":{"rollingUpdate":{"partition":2}}}}`), metav1.PatchOptions{FieldManager: events.FieldManager})
+				[]byte(`{"spec":{"updateStrategy":{"rollingUpdate":{"partition":2}}}}`), metav1.PatchOptions{FieldManager: keys.FieldManager})
 			must(t, err)
 			out, err := r.upgrade([]byte(c.manifest), "--no-hooks "+c.upgrade)
 			if (err != nil) != (c.failure != "") || !strings.Contains(out, c.failure) {

@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -48,7 +48,7 @@ func TestHelmUpgradeWaitsForTheRollout(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	set := s.getSet()
-	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
+	if set.Annotations[keys.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
 		t.Errorf("helm upgrade ended too early: %+v", set.Status)
 	}
 	s.waitCleanRollout()

@@ -16,8 +16,8 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/child"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -36,7 +36,7 @@ func TestPrometheusAnswersEveryQueryOfTheDashboard(t *testing.T) {
 	s.startRollout(etcdset.Template(etcdset.WithEnv("GENERATION", "2")))
 	s.waitCleanRollout()
 	s.startRollout(etcdset.Template(etcdset.ToVersion("3.5.35"))) // etcd does not allow this downgrade yet
-	s.waitPhase(roll.PhaseBlocked)
+	s.waitPhase(rollout.PhaseBlocked)
 	sendDeadLetter(t, trigger)
 	for _, query := range dashboardQueries(t) {
 		query = strings.NewReplacer("$namespace", s.namespace, "$name", "etcd", "$__rate_interval", "1m").Replace(query)

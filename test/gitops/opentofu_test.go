@@ -13,7 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -89,7 +89,7 @@ func TestOpenTofuCreatesAndRollsEtcdAndFailsAtOnceForARefusedTemplate(t *testing
 			t.Fatalf("%s: %v\n%s", step, err, out)
 		}
 		set := s.getSet()
-		if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
+		if set.Annotations[keys.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
 			t.Fatalf("%s has ended too early: %+v", step, set.Status)
 		}
 	}

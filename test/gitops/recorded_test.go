@@ -10,8 +10,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -25,20 +25,20 @@ func TestRecordedStates(t *testing.T) {
 		s.checkRecorded("unmarked")
 		s.startEtcdrollAndWait()
 		s.checkRecorded("converged")
-		s.annotate(events.AnnotationPaused + "=true")
+		s.annotate(keys.AnnotationPaused + "=true")
 		s.startRollout(etcdset.Template(etcdset.WithEnv("GENERATION", "2")))
-		s.waitPhase(roll.PhasePaused)
+		s.waitPhase(rollout.PhasePaused)
 		s.checkRecorded("paused")
 		s.startRollout(etcdset.Template(etcdset.ToVersion("3.5.35"))) // etcd does not allow this downgrade yet
-		s.annotate(events.AnnotationPaused + "-")
-		s.waitPhase(roll.PhaseBlocked)
+		s.annotate(keys.AnnotationPaused + "-")
+		s.waitPhase(rollout.PhaseBlocked)
 		s.checkRecorded("blocked")
 		s.startRollout(func(set *appsv1.StatefulSet) {
 			etcdset.Template(etcdset.ToVersion("3.7.3"))(set)
-			set.Annotations[events.AnnotationRelease] = "v2"
+			set.Annotations[keys.AnnotationRelease] = "v2"
 		})
 		s.waitUntil(rolloutTimeout, "the second member has not been replaced", func(v observer.View) bool {
-			return v.Pods[1].Revision == v.Set.UpdateRevision && v.Pods[1].Ready && v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseRolling)
+			return v.Pods[1].Revision == v.Set.UpdateRevision && v.Pods[1].Ready && v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseRolling)
 		})
 		s.checkRecorded("rolling")
 		s.waitConverged()
@@ -51,7 +51,7 @@ func TestRecordedStates(t *testing.T) {
 		s := newTestbed(t, o)
 		s.startEtcdrollAndWait()
 		s.startRollout(etcdset.Template(etcdset.ToImage("registry.local/etcd:v3.6.99")))
-		s.waitPhase(roll.PhaseHalted)
+		s.waitPhase(rollout.PhaseHalted)
 		s.checkRecorded("halted")
 	})
 	t.Run("unmanaged", func(t *testing.T) {
@@ -94,14 +94,14 @@ func (s *testbed) checkRecorded(name string) {
 // summary describes what the recipes read, without values that differ each time.
 func summary(set *appsv1.StatefulSet) string {
 	a, status := set.Annotations, set.Status
-	reason := a[events.AnnotationReason]
-	if a[events.AnnotationPhase] == string(roll.PhaseRolling) {
+	reason := a[keys.AnnotationReason]
+	if a[keys.AnnotationPhase] == string(rollout.PhaseRolling) {
 		reason = "" // it changes with every step
 	}
 	return fmt.Sprintf("phase %q reason %q managed %q halted here %t converged here %t token %t promoted %t observed %t",
-		a[events.AnnotationPhase], reason, set.Labels[events.LabelManaged],
-		a[events.AnnotationHaltedRevision] == status.UpdateRevision, a[events.AnnotationConvergedRevision] == status.UpdateRevision,
-		a[events.AnnotationRelease] == a[events.AnnotationConverged], status.CurrentRevision == status.UpdateRevision,
+		a[keys.AnnotationPhase], reason, set.Labels[keys.LabelManaged],
+		a[keys.AnnotationHaltedRevision] == status.UpdateRevision, a[keys.AnnotationConvergedRevision] == status.UpdateRevision,
+		a[keys.AnnotationRelease] == a[keys.AnnotationConverged], status.CurrentRevision == status.UpdateRevision,
 		status.ObservedGeneration == set.Generation)
 }
 

@@ -9,7 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -50,13 +50,13 @@ func TestTheCommandOfTheTerraformRecipeWaits(t *testing.T) {
 	s.startEtcdrollAndWait()
 	s.startRollout(func(set *appsv1.StatefulSet) {
 		etcdset.Template(etcdset.WithEnv("GENERATION", "2"))(set)
-		set.Annotations[events.AnnotationRelease] = "0123456789abcdef"
+		set.Annotations[keys.AnnotationRelease] = "0123456789abcdef"
 	})
 	if out, err := shared.Shell(s.ctx, "export NAMESPACE="+s.namespace+" NAME=etcd RELEASE=0123456789abcdef\n"+commandOfTheRecipe(t)); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	set := s.getSet()
-	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
+	if set.Annotations[keys.AnnotationConvergedRevision] != set.Status.UpdateRevision || set.Status.UpdatedReplicas != 3 {
 		t.Errorf("the command returned too early: %+v", set.Status)
 	}
 	s.waitCleanRollout()

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -100,10 +100,10 @@ func (s *testbed) waitConverged() {
 	s.waitUntil(rolloutTimeout, "not converged", observer.View.Converged)
 }
 
-func (s *testbed) waitPhase(phase roll.Phase) {
+func (s *testbed) waitPhase(phase rollout.Phase) {
 	s.Helper()
 	s.waitUntil(rolloutTimeout, "the phase is not "+string(phase), func(v observer.View) bool {
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == string(phase)
+		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[keys.AnnotationPhase] == string(phase)
 	})
 }
 
@@ -111,7 +111,7 @@ func (s *testbed) waitPhase(phase roll.Phase) {
 func (s *testbed) waitNewRevision() {
 	s.Helper()
 	s.waitUntil(startTimeout, "there is no new revision", func(v observer.View) bool {
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.UpdateRevision != v.Set.Annotations[events.AnnotationConvergedRevision]
+		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.UpdateRevision != v.Set.Annotations[keys.AnnotationConvergedRevision]
 	})
 }
 

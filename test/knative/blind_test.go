@@ -11,7 +11,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -45,7 +45,7 @@ func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	s.evictAllAtOnce()
 	s.startRollout(etcdset.WithEnv("RESTART", "1"))
 	must(t, s.observer.Until(s.ctx, startTimeout, "the rollout is not blocked", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationReason] == "NoMemberAnswers"
+		return v.Set.Annotations[keys.AnnotationReason] == "NoMemberAnswers"
 	}))
 	var status struct {
 		Healthy  bool
@@ -80,7 +80,7 @@ func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
 	s.installChart("broker", fewProtections+",evictions=true,namespaces={"+s.namespace+"}")
 	s.startSet(withoutProbe, func(o *etcdset.Options) { o.Config["auth"] = map[string]string{"secretName": "unlisted"} })
 	must(t, s.observer.Until(s.ctx, startTimeout, "the function does not miss the Secret", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationReason] == "CredentialsInvalid"
+		return v.Set.Annotations[keys.AnnotationReason] == "CredentialsInvalid"
 	}))
 	s.evictAllAtOnce()
 }

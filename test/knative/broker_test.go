@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
@@ -114,7 +115,7 @@ func (s *testbed) haltForLateImage(lateImage string) {
 	must(s.T, s.set.MoveLeader(s.ctx, 0))
 	s.startRollout(etcdset.ToImage(lateImage))
 	must(s.T, s.observer.Until(s.ctx, rolloutTimeout, "not halted", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted) && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
+		return v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted) && v.Set.Annotations[keys.AnnotationHaltedRevision] == v.Set.UpdateRevision
 	}))
 	if !s.observer.Set().Locked() {
 		s.Error("halted, but not locked")
@@ -123,7 +124,7 @@ func (s *testbed) haltForLateImage(lateImage string) {
 	must(s.T, err)
 	must(s.T, shared.NodesCommand(s.ctx, "load", lateImage+"=etcd:"+program))
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "the pod does not start with the loaded image", observer.View.AllUp))
-	if got := s.observer.Set().Annotations[events.AnnotationPhase]; got != string(roll.PhaseHalted) {
+	if got := s.observer.Set().Annotations[keys.AnnotationPhase]; got != string(rollout.PhaseHalted) {
 		s.Errorf("the rollout continued without a resume: phase %s", got)
 	}
 }

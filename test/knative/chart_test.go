@@ -12,6 +12,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -38,7 +39,7 @@ func TestTheDefaultsRehearseAndReviewEvictionsWithKnative(t *testing.T) {
 	s.checkEvictionIsReviewed()
 	s.startRollout(etcdset.ToVersion("3.7.3"))
 	s.waitCleanRollout()
-	if history := s.observer.Set().Annotations[events.AnnotationHistory]; !strings.Contains(history, `"rehearsals":3`) {
+	if history := s.observer.Set().Annotations[keys.AnnotationHistory]; !strings.Contains(history, `"rehearsals":3`) {
 		t.Errorf("want a rehearsal for each member: %s", history)
 	}
 	home.waitForNoFunction()

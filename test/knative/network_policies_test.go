@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -148,7 +149,7 @@ func (s *testbed) checkStrangerIsKeptOut(home *testbed) {
 // checkMissingPolicyIsNamed asks the plugin, which does reach the members.
 func (s *testbed) checkMissingPolicyIsNamed() {
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "the rollout is not blocked", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationReason] == "NoMemberAnswers"
+		return v.Set.Annotations[keys.AnnotationReason] == "NoMemberAnswers"
 	}))
 	if out, _ := s.plugin("status etcd"); !strings.Contains(out, "NetworkPolicies") {
 		s.Error("status does not point to the NetworkPolicies")
@@ -177,7 +178,7 @@ func (s *testbed) doctorFinds(code string, evidence ...string) bool {
 
 func (s *testbed) waitRehearsedRollout() {
 	s.waitCleanRollout()
-	history := s.observer.Set().Annotations[events.AnnotationHistory]
+	history := s.observer.Set().Annotations[keys.AnnotationHistory]
 	if !strings.Contains(history, `"rehearsals":3`) {
 		s.Errorf("want a rehearsal for each member: %s", history)
 	}
@@ -209,7 +210,7 @@ func (s *testbed) drainLeader() {
 	for _, problem := range report.Problems() {
 		s.Error(problem)
 	}
-	if report.Planned == 0 || !strings.Contains(out, events.EvictionReviewed) {
+	if report.Planned == 0 || !strings.Contains(out, keys.EvictionReviewed) {
 		s.Errorf("etcdroll must review the eviction, and move the leader; it made %d moves", report.Planned)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -81,7 +82,7 @@ func (s *testbed) startRollout(change func(*corev1.PodTemplateSpec)) {
 	s.reportFrom, s.since = s.observer.Mark(), time.Now()
 	must(s.T, s.set.Apply(s.ctx, etcdset.Template(change)))
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "there is no new revision", func(v observer.View) bool {
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.UpdateRevision != v.Set.Annotations[events.AnnotationConvergedRevision]
+		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.UpdateRevision != v.Set.Annotations[keys.AnnotationConvergedRevision]
 	}))
 }
 

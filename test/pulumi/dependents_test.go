@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // dependents adds resources that get the note after the rollout: a plain one, and one behind a second rollout.
@@ -54,14 +54,14 @@ func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
 			p.writeWithDependents("one", c.before)
 			p.create()
 
-			p.annotate(events.AnnotationPaused + "=true")
+			p.annotate(keys.AnnotationPaused + "=true")
 			p.writeWithDependents("two", c.after)
 			for _, flags := range []string{"", " --continue-on-error"} {
 				p.start("up --yes --stack=dev"+flags).mustFail(startTimeout, "the rollout is paused")
 				p.checkDependents("one one one")
 			}
 
-			p.annotate(events.AnnotationPaused + "-")
+			p.annotate(keys.AnnotationPaused + "-")
 			p.up().mustSucceed(rolloutTimeout)
 			p.checkDependents("two two two")
 			p.checkPreviewIsClean()

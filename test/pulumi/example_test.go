@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -65,7 +65,7 @@ func TestTheExampleRunsOnKnative(t *testing.T) {
 	}
 	s.checkApp("green", s.image)
 	for id, set := range s.sets {
-		if history := set.Set().Annotations[events.AnnotationHistory]; !strings.Contains(history, `"rehearsals":`) {
+		if history := set.Set().Annotations[keys.AnnotationHistory]; !strings.Contains(history, `"rehearsals":`) {
 			s.Errorf("%s was not rehearsed: %s", id, history)
 		}
 	}
@@ -255,5 +255,5 @@ func (s *exampleStack) waitForNoFunction() {
 }
 
 func halted(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
+	return v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted)
 }

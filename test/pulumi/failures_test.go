@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -24,7 +25,7 @@ func TestARefusedTemplateFailsWithoutWaitingForTheTimeout(t *testing.T) {
 		applied := time.Now()
 		up.mustFail(rolloutTimeout, "claim data-etcd-")
 		p.Logf("pulumi up failed %.1f s after the apply", time.Since(applied).Seconds())
-		cause := lookup.Find(guard.Causes(), func(c guard.CauseInfo) bool { return c.Code == guard.CodeDataMoves })
+		cause := lookup.Find(guard.Causes(), func(c guard.CauseInfo) bool { return c.Code == snapshot.CodeDataMoves })
 		remedy, _, _ := strings.Cut(strings.ToLower(cause.SafeWay), ".")
 		if text, _ := up.waitForEnd(startTimeout); !strings.Contains(strings.ToLower(text), remedy) {
 			p.Error("the output lacks the remedy")

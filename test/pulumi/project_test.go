@@ -16,7 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -245,7 +245,7 @@ func (p *project) statefulSet() *appsv1.StatefulSet {
 func (p *project) checkConverged(note string) {
 	p.Helper()
 	set := p.statefulSet()
-	converged, latest := set.Annotations[events.AnnotationConvergedRevision], set.Status.UpdateRevision
+	converged, latest := set.Annotations[keys.AnnotationConvergedRevision], set.Status.UpdateRevision
 	if converged != latest || set.Status.ObservedGeneration != set.Generation {
 		p.Errorf("Pulumi returned too early: converged revision %q, update revision %q, status %+v", converged, latest, set.Status)
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
@@ -37,7 +37,7 @@ func TestPulumiFailsWithTheReasonOfAHalt(t *testing.T) {
 		p.writeProgram("broken")
 		up := p.up()
 		p.waitUntil("the rollout was not halted", func(s observer.SetState) bool {
-			return s.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
+			return s.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted)
 		})
 		up.mustFail(10*time.Second, "Halted: PodBroken")
 
@@ -70,12 +70,12 @@ func TestPulumiFailsWithTheCommandThatHelps(t *testing.T) {
 	p.up().mustFail(startTimeout, "kubectl etcdroll doctor -n "+p.namespace)
 
 	p.Log("the rollout is paused")
-	p.annotate(events.AnnotationPaused + "=true")
+	p.annotate(keys.AnnotationPaused + "=true")
 	must(t, p.function.Start())
 	p.writeProgram("two")
 	p.up().mustFail(startTimeout, "kubectl etcdroll resume etcd -n "+p.namespace)
 
-	p.annotate(events.AnnotationPaused + "-")
+	p.annotate(keys.AnnotationPaused + "-")
 	p.up().mustSucceed(rolloutTimeout)
 	p.checkConverged("two")
 }
@@ -184,7 +184,7 @@ func TestTheStackOfAShellJobMovesToEtcdroll(t *testing.T) {
 
 	write("two", byJob)
 	p.up().mustSucceed(startTimeout)
-	if set := p.statefulSet(); set.Labels[events.LabelManaged] != "" || *set.Spec.UpdateStrategy.RollingUpdate.Partition < 3 {
+	if set := p.statefulSet(); set.Labels[keys.LabelManaged] != "" || *set.Spec.UpdateStrategy.RollingUpdate.Partition < 3 {
 		t.Errorf("after the way back: labels %v, update strategy %+v; want an unmanaged and locked StatefulSet", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}
 }

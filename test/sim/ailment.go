@@ -1,8 +1,6 @@
 package sim
 
-import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
-)
+import "github.com/etcdroll/etcdroll/internal/snapshot"
 
 // ailment is a fault of revision 0 that every later template cures.
 type ailment struct {
@@ -42,10 +40,10 @@ func (w *world) observeSpace(f *rollFn) {
 	}
 	const oldQuota, newQuota = 1 << 20, 1 << 30
 	o := &f.observed
-	o.Successors = make([]guard.Successor, len(o.Members))
+	o.Successors = make([]snapshot.Successor, len(o.Members))
 	for i := range o.Members {
 		if f.pods[i].alarmed {
-			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd"} // allows no disruption
+			o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Name: "etcd"} // allows no disruption
 		}
 		if !o.Members[i].Reached {
 			continue
@@ -59,7 +57,7 @@ func (w *world) observeSpace(f *rollFn) {
 		}
 	}
 	if w.ailment.alarm {
-		o.Alarms = []guard.Alarm{{Member: memberID(0), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+		o.Alarms = []snapshot.Alarm{{Member: memberID(0), Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
 	}
 }
 
@@ -69,7 +67,7 @@ func (w *world) drawAilment() {
 		a := ailment{full: true, alarm: true, probeFailsOld: w.chance(0.8)}
 		a.probeFailsNew = a.probeFailsOld && w.chance(0.5)
 		// Under OrderedReady, Kubernetes itself cannot get past a probe that fails on both templates while clients write.
-		a.writers = (!a.probeFailsNew || w.management == guard.Parallel) && w.chance(0.7)
+		a.writers = (!a.probeFailsNew || w.management == snapshot.Parallel) && w.chance(0.7)
 		w.ailment = a
 		return
 	}

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -54,7 +54,7 @@ func (w *world) acceptWrite(f *rollFn, d roll.Decision) bool {
 // there is no partition.
 func (w *world) setPartition(p int, who cause) {
 	s := &w.set
-	if p == s.partition || w.strategy != guard.RollingUpdate {
+	if p == s.partition || w.strategy != snapshot.RollingUpdate {
 		return
 	}
 	s.partition = p

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -45,14 +46,14 @@ func changeObservation(change func(roll.Observed) roll.Observed) product {
 
 // writeInstead replaces a decision by a write to the StatefulSet. The write starts with the present
 // record and status, and change changes it.
-func writeInstead(o roll.Observed, d *roll.Decision, change func(*roll.Write)) {
+func writeInstead(o roll.Observed, d *roll.Decision, change func(*rollout.Write)) {
 	r := o.Record
 	if r.Step != nil {
 		step := *r.Step
 		r.Step = &step
 	}
 	r.UID, r.Target, r.Seq = o.Set.UID, o.Set.UpdateRevision, r.Seq+1
-	d.Write = &roll.Write{Record: r, Status: o.Status}
+	d.Write = &rollout.Write{Record: r, Status: o.Status}
 	d.Effect, d.Outcome, d.Needs = roll.Effect{}, roll.Stepped, ""
 	change(d.Write)
 }
@@ -60,8 +61,8 @@ func writeInstead(o roll.Observed, d *roll.Decision, change func(*roll.Write)) {
 // lockTooEarly locks the StatefulSet while the replaced pod is missing. Kubernetes then recreates the
 // pod with the old template.
 func lockTooEarly(o roll.Observed, d *roll.Decision) {
-	if d.Reason == roll.ReasonPodMissing && d.Outcome == roll.Waiting && o.Set.Unlocked() {
-		writeInstead(o, d, func(w *roll.Write) {
+	if d.Reason == rollout.ReasonPodMissing && d.Outcome == roll.Waiting && o.Set.Unlocked() {
+		writeInstead(o, d, func(w *rollout.Write) {
 			w.Partition, w.SetPartition = o.Set.Replicas, true
 			if w.Record.Step != nil {
 				w.Record.Step.PartitionChanged = true
@@ -80,14 +81,14 @@ func neverLock(o roll.Observed, d *roll.Decision) {
 // neverLockBeforeReplacement keeps the StatefulSet unlocked until Kubernetes replaces the pod, even if
 // its member has become the leader.
 func neverLockBeforeReplacement(_ roll.Observed, d *roll.Decision) {
-	if d.Reason == roll.ReasonNotReplaced {
+	if d.Reason == rollout.ReasonNotReplaced {
 		d.Write, d.Outcome, d.Effect = nil, roll.Waiting, roll.Effect{}
 	}
 }
 
 // unlockForTwoPods lowers the partition by one more than etcdroll has decided.
 func unlockForTwoPods(_ roll.Observed, d *roll.Decision) {
-	if d.Step == roll.StepReplace && d.Write.Partition > 0 {
+	if d.Step == rollout.StepReplace && d.Write.Partition > 0 {
 		d.Write.Partition--
 		d.Write.Record.Step.Partition--
 	}
@@ -101,11 +102,11 @@ func convergeEarly(o roll.Observed, d *roll.Decision) {
 			return
 		}
 	}
-	isMarked := d.Outcome == roll.Converged || d.Reason == roll.ReasonConverged || o.Status.ConvergedRevision == o.Set.UpdateRevision
+	isMarked := d.Outcome == roll.Converged || d.Reason == rollout.ReasonConverged || o.Status.ConvergedRevision == o.Set.UpdateRevision
 	if o.Set.StatusCurrent() && !isMarked {
-		writeInstead(o, d, func(w *roll.Write) {
+		writeInstead(o, d, func(w *rollout.Write) {
 			w.Record.Done, w.Record.Step = true, nil
-			w.Status = roll.Status{Phase: roll.PhaseConverged, ConvergedRevision: o.Set.UpdateRevision, ConvergedRelease: o.Release}
+			w.Status = rollout.Status{Phase: rollout.PhaseConverged, ConvergedRevision: o.Set.UpdateRevision, ConvergedRelease: o.Release}
 		})
 	}
 }
@@ -120,9 +121,9 @@ func forgetHistory(_ roll.Observed, d *roll.Decision) {
 // stayUnlockedToTheEnd does not lock the StatefulSet after the last pod, until Kubernetes has
 // finished its own update.
 func stayUnlockedToTheEnd(o roll.Observed, d *roll.Decision) {
-	isLastPod := o.Set.Management == guard.OrderedReady && o.Set.Partition == 0
-	if d.Reason == roll.ReasonRelocked && isLastPod && o.Set.CurrentRevision != o.Set.UpdateRevision {
-		d.Write, d.Outcome, d.Step = nil, roll.Waiting, roll.NoStep
+	isLastPod := o.Set.Management == snapshot.OrderedReady && o.Set.Partition == 0
+	if d.Reason == rollout.ReasonRelocked && isLastPod && o.Set.CurrentRevision != o.Set.UpdateRevision {
+		d.Write, d.Outcome, d.Step = nil, roll.Waiting, rollout.NoStep
 	}
 }
 
@@ -156,7 +157,7 @@ func hideLag(o roll.Observed) roll.Observed {
 	o.Members = slices.Clone(o.Members)
 	for i := range o.Members {
 		if o.Members[i].Reached {
-			o.Members[i].Read = guard.Yes
+			o.Members[i].Read = snapshot.Yes
 		}
 	}
 	return o
@@ -171,7 +172,7 @@ func forgetEviction(o roll.Observed) roll.Decision {
 // slowFunctions makes walks in which etcdroll's function is often paused, and the template changes
 // often. etcdroll deletes the pods itself, because the strategy is OnDelete.
 func slowFunctions(p *profile) {
-	p.noFaults, p.strategy, p.mayDelete = false, guard.OnDelete, true
+	p.noFaults, p.strategy, p.mayDelete = false, snapshot.OnDelete, true
 	p.functions, p.replicas, p.limits.AllowDowntime, p.limits.RevisionsPerHour = 3, 5, false, 100
 	p.rates = [faultKinds]float64{pauseFunction: 0.3, changeTemplate: 0.03}
 }
@@ -179,7 +180,7 @@ func slowFunctions(p *profile) {
 // slowController makes walks in which the controller deletes a pod long before it writes
 // the status. Then the resourceVersion does not show etcdroll that something has changed.
 func slowController(p *profile) {
-	p.noFaults, p.start, p.strategy, p.management, p.slowness = false, convergedSet, guard.RollingUpdate, guard.OrderedReady, 1
+	p.noFaults, p.start, p.strategy, p.management, p.slowness = false, convergedSet, snapshot.RollingUpdate, snapshot.OrderedReady, 1
 	p.functions, p.replicas, p.limits.AllowDowntime, p.limits.RevisionsPerHour = 3, 3, false, 100
 	p.rates = [faultKinds]float64{pauseFunction: 0.3, stallController: 0.5, doubleEvent: 0.5, changeTemplate: 0.02}
 }
@@ -192,9 +193,9 @@ func drainedNodes(p *profile) {
 
 // manyWaits makes walks with windows, holds and hints.
 func manyWaits(p *profile) {
-	p.features = features{windows: true, otherSets: true, hints: true, requireApproval: p.admissionPolicy, lastMember: roll.LastMemberHold{Approval: true}}
+	p.features = features{windows: true, otherSets: true, hints: true, requireApproval: p.admissionPolicy, lastMember: rollout.LastMemberHold{Approval: true}}
 	if p.wholeSeconds {
-		p.lastMember = roll.LastMemberHold{After: 12 * time.Second}
+		p.lastMember = rollout.LastMemberHold{After: 12 * time.Second}
 	}
 }
 
@@ -291,11 +292,11 @@ var brokenProducts = []brokenProduct{
 	{name: "judges the template only in its window",
 		product: overlooking(waitsAndMistakes, judgeLate), violates: []string{restartsWait}, walks: 150},
 	{name: "does not hold the last member",
-		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.LastMember = roll.LastMemberHold{} }), violates: []string{restartsWait}, walks: 200},
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.LastMember = rollout.LastMemberHold{} }), violates: []string{restartsWait}, walks: 200},
 	{name: "ignores the hold in an event",
 		product: overlooking(manyWaits, func(o *roll.Observed) { o.Intent.Hold = nil }), violates: []string{restartsWait}, walks: 100},
 	{name: "forgets the hold between two events",
-		product: overlooking(manyWaits, func(o *roll.Observed) { o.Record.Hold = roll.Hold{} }).withoutChecking(rolloutEnds), violates: []string{restartsWait}, walks: 200},
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Record.Hold = rollout.Hold{} }).withoutChecking(rolloutEnds), violates: []string{restartsWait}, walks: 200},
 	{name: "starts a rollout on a hint",
 		product: overlooking(manyWaits, takeHintForCheck), violates: []string{restartsWait}, walks: 200},
 	{name: "skips the rehearsal",
@@ -362,7 +363,7 @@ func TestLockingAtOnceIsSaferThanStayingOpen(t *testing.T) {
 	const walks = 400
 	run := func(p product) (uncheckedPods, failedWalks int) {
 		p.changeProfile = func(p *profile) {
-			p.admissionPolicy, p.strategy, p.management, p.replicas = false, guard.RollingUpdate, guard.OrderedReady, 3
+			p.admissionPolicy, p.strategy, p.management, p.replicas = false, snapshot.RollingUpdate, snapshot.OrderedReady, 3
 			p.noFaults, p.slowness, p.features = false, 3, features{}
 			p.rates[changeTemplate], p.rates[unlockByOthers] = 0.04, 0
 		}

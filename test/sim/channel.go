@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -125,11 +126,11 @@ func (w *world) isUnfinished() bool {
 		return true
 	}
 	switch s.status.Phase {
-	case roll.PhaseHalted:
+	case rollout.PhaseHalted:
 		return s.status.HaltedRevision != revisionName(s.updateRevision) // a new template ends the halt
-	case roll.PhasePaused:
+	case rollout.PhasePaused:
 		return !s.paused
-	case roll.PhaseConverged:
+	case rollout.PhaseConverged:
 		isNewRollout := s.status.ConvergedRevision != revisionName(s.updateRevision) || s.status.ConvergedRelease != s.release
 		return isNewRollout || w.hasOutdatedPod() || s.claimsPartition || !w.record().Done
 	}

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -12,10 +13,10 @@ import (
 // the leader, and Kubernetes can replace the leader's pod, the decision must lock the StatefulSet.
 func (w *world) checkLeaderGetsLocked(f *rollFn) {
 	d := f.decision
-	if !f.set.currentUnlock.knownTo(f) || w.replicas == 1 || d.Reason == roll.ReasonStaleEvent || d.Reason == roll.ReasonNotManaged {
+	if !f.set.currentUnlock.knownTo(f) || w.replicas == 1 || d.Reason == rollout.ReasonStaleEvent || d.Reason == rollout.ReasonNotManaged {
 		return
 	}
-	for i := f.set.partition; i < w.replicas && w.management == guard.OrderedReady; i++ {
+	for i := f.set.partition; i < w.replicas && w.management == snapshot.OrderedReady; i++ {
 		if p := &f.pods[i]; !p.exists || p.terminating {
 			return // Kubernetes replaces no other pod while this one is down
 		}
@@ -47,14 +48,14 @@ func (w *world) checkWrite(f *rollFn, before *set) {
 	case before.unlocked() && !w.set.unlocked():
 		w.checkLock(f, before)
 	}
-	if f.decision.Step == roll.StepEvict {
+	if f.decision.Step == rollout.StepEvict {
 		w.checkOthersWereHealthy(f, f.decision.Pod)
 	}
 	status := &write.Status
-	if status.Phase == roll.PhaseConverged && status.ConvergedRevision != before.status.ConvergedRevision {
+	if status.Phase == rollout.PhaseConverged && status.ConvergedRevision != before.status.ConvergedRevision {
 		w.checkConverged(f)
 	}
-	isNewHalt := status.Phase == roll.PhaseHalted && status.HaltID != before.status.HaltID
+	isNewHalt := status.Phase == rollout.PhaseHalted && status.HaltID != before.status.HaltID
 	if isNewHalt && (status.Reason == "" || status.HaltID == "" || w.set.unlocked()) {
 		w.violated(rolloutEnds, "halted, but a reason or an id is missing, or the StatefulSet is unlocked")
 	}
@@ -77,7 +78,7 @@ func (w *world) checkUnlock(f *rollFn, wasUnlocked bool) {
 		}
 	}
 	wanted := 1
-	if f.decision.Reason == roll.ReasonEvicting {
+	if f.decision.Reason == rollout.ReasonEvicting {
 		wanted = 0
 	}
 	if replaceable != wanted {
@@ -99,7 +100,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
 	// Nobody can tell a healthy member from one that is down if its pod is not Ready and it serves no read.
-	seemsDown := !f.pods[pod].usable() && f.observed.Probed && f.observed.Member(pod).Read != guard.Yes
+	seemsDown := !f.pods[pod].usable() && f.observed.Probed && f.observed.Member(pod).Read != snapshot.Yes
 	evictsNoVoter := f.intent.Kind == roll.Evict && (!f.wasHealthy[pod] || seemsDown)
 	w.drains[pod].ofNoVoter = evictsNoVoter
 	if !evictsNoVoter {
@@ -143,7 +144,7 @@ const (
 func (w *world) sawServeUnready(f *rollFn, i int) bool {
 	p := &f.pods[i]
 	runsUnready := p.running && !p.terminating && !p.usable()
-	hasAlarm := slices.ContainsFunc(f.observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	hasAlarm := slices.ContainsFunc(f.observed.Alarms, func(a snapshot.Alarm) bool { return a.Kind == snapshot.AlarmNoSpace })
 	hasLasted := time.Duration(w.tick-p.readyChange)*tickLength >= w.limits.HealthTimeout-tolerance
 	servesUnready := runsUnready && f.wasHealthy[i]
 	return f.intent.Kind == roll.Evict && servesUnready && (hasAlarm || hasLasted)
@@ -163,7 +164,7 @@ func (w *world) movesAwayFrom(uid int) (moves int) {
 
 // evictsBlindly says that the function allows an eviction, although a pod is Ready and every answer was lost.
 func (f *rollFn) evictsBlindly() bool {
-	answered := slices.ContainsFunc(f.observed.Members, func(m guard.Member) bool { return m.Reached })
+	answered := slices.ContainsFunc(f.observed.Members, func(m snapshot.Member) bool { return m.Reached })
 	askedInVain := f.observed.Probed && !answered
 	hasReadyPod := slices.ContainsFunc(f.pods[:], func(p pod) bool { return p.usable() })
 	return f.intent.Kind == roll.Evict && askedInVain && hasReadyPod
@@ -235,12 +236,12 @@ func (w *world) checkLock(f *rollFn, before *set) {
 	if !f.pods[u.partition].exists && time.Duration(f.observedAt-u.at)*tickLength >= 15*time.Second-tolerance {
 		return // Kubernetes does not create the pod, and the lock policy must let a revert pass
 	}
-	for i := 0; i < u.partition && w.management == guard.OrderedReady && !f.pods[u.partition].exists; i++ {
+	for i := 0; i < u.partition && w.management == snapshot.OrderedReady && !f.pods[u.partition].exists; i++ {
 		if p := &f.pods[i]; p.exists && !p.ready && p.revision != before.updateRevision {
 			return // Kubernetes creates no pod before this one is repaired
 		}
 	}
-	if w.management == guard.Parallel || before.maxUnavailable != 1 {
+	if w.management == snapshot.Parallel || before.maxUnavailable != 1 {
 		for i := before.partition; i < w.replicas; i++ {
 			if p := &f.pods[i]; p.exists && !p.terminating && p.revision != before.updateRevision {
 				return // Kubernetes could replace this pod too
@@ -297,5 +298,5 @@ func (s *set) isIdle() bool {
 	if s.observedGeneration != s.generation || s.currentRevision != s.template {
 		return false
 	}
-	return s.status.Phase == roll.PhaseConverged && s.status.ConvergedRevision == revisionName(s.template) && s.status.ConvergedRelease == s.release
+	return s.status.Phase == rollout.PhaseConverged && s.status.ConvergedRevision == revisionName(s.template) && s.status.ConvergedRelease == s.release
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -62,7 +63,7 @@ func (w *world) abandonJobs() {
 }
 
 // hasPassed says that such a Job has passed for the present template, since the last rollout has converged.
-func (w *world) hasPassed(kind roll.JobKind, fits func(*job) bool) bool {
+func (w *world) hasPassed(kind rollout.JobKind, fits func(*job) bool) bool {
 	return slices.ContainsFunc(w.jobs.all, func(j *job) bool {
 		return j.Kind == kind && j.state == roll.JobPassed && !j.spent && j.Target == revisionName(w.set.template) && fits(j)
 	})
@@ -71,10 +72,10 @@ func (w *world) hasPassed(kind roll.JobKind, fits func(*job) bool) bool {
 func (w *world) checkJobsBeforeRestart(f *rollFn) {
 	i := f.decision.Pod
 	rehearses := w.rehearsal && w.set.skipsRehearsal != revisionName(w.set.template)
-	if rehearses && !w.hasPassed(roll.JobRehearsal, func(j *job) bool { return !j.Early && j.PodUID == uidName(f.pods[i].uid) }) {
+	if rehearses && !w.hasPassed(rollout.JobRehearsal, func(j *job) bool { return !j.Early && j.PodUID == uidName(f.pods[i].uid) }) {
 		w.violated(jobsComeFirst, "%s is restarted before its rehearsal has passed", podName(i))
 	}
-	if w.beforeHook && !w.hasPassed(roll.JobBefore, func(*job) bool { return true }) {
+	if w.beforeHook && !w.hasPassed(rollout.JobBefore, func(*job) bool { return true }) {
 		w.violated(jobsComeFirst, "%s is restarted before hooks.before has passed", podName(i))
 	}
 	w.checkNoJobIsOpen(f, podName(i)+" is restarted")
@@ -89,7 +90,7 @@ func (w *world) checkNoJobIsOpen(f *rollFn, event string) {
 	}
 	for i, r := range w.invariants.restarts {
 		replaced := r.target != "" && f.pods[i].exists && f.pods[i].revision == w.set.template
-		if w.afterEachHook && replaced && !w.hasPassed(roll.JobAfterEach, func(j *job) bool { return j.Index == i && j.created >= r.at }) {
+		if w.afterEachHook && replaced && !w.hasPassed(rollout.JobAfterEach, func(j *job) bool { return j.Index == i && j.created >= r.at }) {
 			w.violated(jobsComeFirst, "%s before hooks.afterEach has passed for %s", event, podName(i))
 		}
 	}

@@ -3,13 +3,14 @@ package sim
 import (
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // waitState is what the check of windows and holds must remember. It does not trust the record with this.
 type waitState struct {
-	hold     roll.Hold // of the latest event of the trigger that led to a write
-	finished string    // the revision that has converged last
+	hold     rollout.Hold // of the latest event of the trigger that led to a write
+	finished string       // the revision that has converged last
 }
 
 // beginsRestart says that the decision takes a pod down to replace it. An eviction is the wish of another program.
@@ -27,7 +28,7 @@ func (f *rollFn) restartsServingMember() bool {
 func (w *world) checkWaits(f *rollFn, before *set) {
 	s := &w.invariants.waits
 	if before.record == nil {
-		s.hold = roll.Hold{} // a tool has deleted the annotations
+		s.hold = rollout.Hold{} // a tool has deleted the annotations
 	}
 	if f.intent.Hold != nil {
 		s.hold = *f.intent.Hold
@@ -48,12 +49,12 @@ func (w *world) checkWaits(f *rollFn, before *set) {
 func (w *world) checkArrival(f *rollFn) {
 	d, o := f.decision, &f.observed
 	startsJob := d.Effect.Kind == roll.CreateJob && o.Record.Jobs.Current == nil // otherwise a lost call is repeated
-	if startsJob && f.windowClosed && d.Write.Record.Jobs.Current.Kind == roll.JobBefore && !o.OutOfSpace() {
+	if startsJob && f.windowClosed && d.Write.Record.Jobs.Current.Kind == rollout.JobBefore && !o.OutOfSpace() {
 		w.violated(restartsWait, "hooks.before starts although the window is closed")
 	}
 	isUnsafe := o.Template.Grace == 0 && !w.overridesGates && len(o.Outdated()) > 0
 	status := d.Write.Status
-	reportsWait := d.Reason == status.Reason && (status.Phase == roll.PhasePending || status.Phase == roll.PhasePaused)
+	reportsWait := d.Reason == status.Reason && (status.Phase == rollout.PhasePending || status.Phase == rollout.PhasePaused)
 	if isUnsafe && reportsWait && o.Probed && o.ConfigProblem == nil {
 		w.violated(restartsWait, "the status shows %s, and not that the template is unsafe", status.Reason)
 	}

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/sim/statefulset"
 )
 
@@ -97,7 +97,7 @@ func (w *world) controllerCache() (s *set, pods *[maxMembers]pod, hasOwnWrites b
 func (w *world) controllerInput(s *set, pods *[maxMembers]pod) statefulset.Input {
 	in := statefulset.Input{
 		Generation: s.generation, Replicas: s.replicas, Partition: s.partition, MaxUnavailable: s.maxUnavailable, MinReady: w.minReady,
-		OnDelete: w.strategy == guard.OnDelete, Parallel: w.management == guard.Parallel, CountsUnavailable: w.countsUnavailable,
+		OnDelete: w.strategy == snapshot.OnDelete, Parallel: w.management == snapshot.Parallel, CountsUnavailable: w.countsUnavailable,
 		Deleting: s.deleting, Template: s.template, Current: s.currentRevision,
 	}
 	for i := range s.replicas {

@@ -3,7 +3,8 @@ package sim
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -165,17 +166,17 @@ func (w *world) endCondition() {
 func (c currentCondition) changeObjects(o *roll.Observed) {
 	switch c.kind {
 	case noBudget:
-		o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd", Forbids: "maxUnavailable: 0"}
+		o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: true, Name: "etcd", Forbids: "maxUnavailable: 0"}
 	case shortGrace:
 		o.Template.Grace = 0
 	case minorSkipped:
 		o.Template.Version = "3.8.0"
 	case badConfig:
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonConfigInvalid, Message: "unknown key"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "unknown key"}
 	case badCredentials:
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "no such secret"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "no such secret"}
 	case foreignSecret:
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Message: "the Secret does not name the StatefulSet"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonForeignSecret, Message: "the Secret does not name the StatefulSet"}
 	}
 }
 
@@ -183,11 +184,11 @@ func (c currentCondition) changeObjects(o *roll.Observed) {
 func (c currentCondition) changeMembers(w *world, o *roll.Observed) {
 	switch c.kind {
 	case noSpace:
-		o.Alarms = []guard.Alarm{{Member: memberID(0), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+		o.Alarms = []snapshot.Alarm{{Member: memberID(0), Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
 	case corruptAlarm:
-		o.Alarms = []guard.Alarm{{Member: memberID(0), Kind: guard.AlarmCorrupt, Text: "CORRUPT"}}
+		o.Alarms = []snapshot.Alarm{{Member: memberID(0), Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"}}
 	case unreadAlarms:
-		o.AlarmsRead = guard.Unknown
+		o.AlarmsRead = snapshot.Unknown
 	case fullDatabase:
 		for i := range o.Members {
 			o.Members[i].DBSize = o.Members[i].Quota
@@ -203,23 +204,23 @@ func (c currentCondition) changeMembers(w *world, o *roll.Observed) {
 
 // memberList is the member list that each of the n members has. In two conditions, it has one more
 // member.
-func (c currentCondition) memberList(n int) []guard.Peer {
+func (c currentCondition) memberList(n int) []snapshot.Peer {
 	switch c.kind {
 	case learner:
-		return append(slices.Clone(normalPeers[n]), guard.Peer{ID: 0xabc, Name: "new", Learner: true})
+		return append(slices.Clone(normalPeers[n]), snapshot.Peer{ID: 0xabc, Name: "new", Learner: true})
 	case unstarted:
-		return append(slices.Clone(normalPeers[n]), guard.Peer{ID: 0xabc, Name: ""}) // etcd gets its name when it starts
+		return append(slices.Clone(normalPeers[n]), snapshot.Peer{ID: 0xabc, Name: ""}) // etcd gets its name when it starts
 	}
 	return normalPeers[n]
 }
 
 // normalPeers has the normal member list of a cluster with n members at index n. All walks share
 // these lists, because new ones for each request would make the simulation slower.
-var normalPeers = func() [maxMembers + 1][]guard.Peer {
-	var lists [maxMembers + 1][]guard.Peer
+var normalPeers = func() [maxMembers + 1][]snapshot.Peer {
+	var lists [maxMembers + 1][]snapshot.Peer
 	for n := range lists {
 		for i := range n {
-			lists[n] = append(lists[n], guard.Peer{ID: memberID(i), Name: podName(i)})
+			lists[n] = append(lists[n], snapshot.Peer{ID: memberID(i), Name: podName(i)})
 		}
 	}
 	return lists

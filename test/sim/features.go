@@ -3,14 +3,14 @@ package sim
 import (
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // features are the optional settings of etcdroll in one walk, and the troubles that only some clusters have.
 type features struct {
 	windows         bool
-	lastMember      roll.LastMemberHold
+	lastMember      rollout.LastMemberHold
 	requireApproval bool
 	otherSets       bool // their rollouts can come first
 	hints           bool // an ApiServerSource sends events too
@@ -35,7 +35,7 @@ func drawFeatures(seed uint64) features {
 		sidecars: d.chance(0.3), scarceNodes: d.chance(0.3),
 	}
 	if d.chance(0.3) {
-		f.lastMember = oneOf(d, roll.LastMemberHold{Approval: true}, roll.LastMemberHold{After: 12 * time.Second})
+		f.lastMember = oneOf(d, rollout.LastMemberHold{Approval: true}, rollout.LastMemberHold{After: 12 * time.Second})
 	}
 	return f
 }
@@ -66,7 +66,7 @@ func (w *world) observeFeatures(f *rollFn) {
 		o.Limits.AfterEachHook = "verify"
 	}
 	if revision := f.set.skipsRehearsal; revision != "" {
-		o.Overrides = append(o.Overrides, guard.Override{Gate: roll.RehearsalGate, Revision: revision, Until: epoch.Add(24 * time.Hour), Reason: "test"})
+		o.Overrides = append(o.Overrides, snapshot.Override{Gate: rollout.RehearsalGate, Revision: revision, Until: epoch.Add(24 * time.Hour), Reason: "test"})
 	}
 }
 
@@ -86,7 +86,7 @@ func (w *world) allowance() allowance {
 	if jobs > 0 {
 		jobs++ // one may be left from the time with faults
 	}
-	for _, on := range []bool{w.windows, w.lastMember != roll.LastMemberHold{}, w.requireApproval, w.otherSets} {
+	for _, on := range []bool{w.windows, w.lastMember != rollout.LastMemberHold{}, w.requireApproval, w.otherSets} {
 		if on {
 			waits++
 		}

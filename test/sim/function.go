@@ -2,7 +2,7 @@ package sim
 
 import (
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -150,11 +150,11 @@ func (w *world) decide(f *rollFn) {
 	}
 }
 
-func answer(yes bool) guard.Answer {
+func answer(yes bool) snapshot.Answer {
 	if yes {
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
 // finishDecision chooses the next phase after the final decision. Dangerous decisions need one more
@@ -196,7 +196,7 @@ func (w *world) runLastCheck(f *rollFn) {
 	}
 }
 
-func (w *world) presentPods(indexes []int) (pods []guard.Pod) {
+func (w *world) presentPods(indexes []int) (pods []snapshot.Pod) {
 	for _, i := range indexes {
 		pods = append(pods, w.observedPod(&w.pods[i]))
 	}

@@ -1,25 +1,26 @@
 package sim
 
 import (
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // rivals stands for the other StatefulSets of the installation. The function learns of them only by the hold in an
 // event of the trigger.
 type rivals struct {
-	hold  roll.Hold // empty if none of them comes first
-	until int       // tick
+	hold  rollout.Hold // empty if none of them comes first
+	until int          // tick
 }
 
 // otherSetsTurn lets another StatefulSet come first for a while, because of its wave or because of the limit.
 func (w *world) otherSetsTurn() {
 	r := &w.rivals
-	switch held := r.hold != (roll.Hold{}); {
+	switch held := r.hold != (rollout.Hold{}); {
 	case held && (!w.faultsOn || w.tick >= r.until):
 		*r, w.trigger.changed = rivals{}, true
 		w.log("the other StatefulSet has finished")
 	case !held && w.otherSets && w.faultsOn && w.chance(0.04):
-		*r = rivals{roll.Hold{WaitsFor: "db/other", MaxRolling: w.IntN(2)}, w.tick + w.between(10, 120)}
+		*r = rivals{rollout.Hold{WaitsFor: "db/other", MaxRolling: w.IntN(2)}, w.tick + w.between(10, 120)}
 		w.trigger.changed = true
 		w.log("another StatefulSet comes first")
 	}
@@ -27,7 +28,7 @@ func (w *world) otherSetsTurn() {
 
 // triggerIntent is an event of the trigger. Other StatefulSets hold back only a rollout that is not running.
 func (w *world) triggerIntent() roll.Intent {
-	var hold roll.Hold
+	var hold rollout.Hold
 	if w.hasOutdatedPod() && !w.rolloutRuns() {
 		hold = w.rivals.hold
 	}
@@ -38,10 +39,10 @@ func (w *world) triggerIntent() roll.Intent {
 // rolloutRuns follows the field started in pkg/trigger/fleet.go.
 func (w *world) rolloutRuns() bool {
 	r, phase := w.record(), w.set.status.Phase
-	standsStill := (phase == roll.PhaseHalted || phase == roll.PhasePaused || phase == roll.PhasePending) && !w.set.unlocked() || r.Hold.WaitsFor != ""
-	standsStill = standsStill || phase == roll.PhaseBlocked && r.BlockedWhile != ""
+	standsStill := (phase == rollout.PhaseHalted || phase == rollout.PhasePaused || phase == rollout.PhasePending) && !w.set.unlocked() || r.Hold.WaitsFor != ""
+	standsStill = standsStill || phase == rollout.PhaseBlocked && r.BlockedWhile != ""
 	madeAStep := len(r.Pods) > 0 || r.Step != nil && r.Eviction == nil
-	ranAJob := r.Jobs.Begun() && phase != roll.PhaseBlocked
+	ranAJob := r.Jobs.Begun() && phase != rollout.PhaseBlocked
 	return !r.Done && !standsStill && (madeAStep || ranAJob)
 }
 
@@ -58,9 +59,9 @@ func (w *world) approvalTurn() {
 	s := &w.set
 	var annotation *string
 	switch {
-	case s.status.Reason == roll.ReasonNotApproved && w.requireApproval:
+	case s.status.Reason == rollout.ReasonNotApproved && w.requireApproval:
 		annotation = &s.approved
-	case s.status.Reason == roll.ReasonLastMemberHeld && (w.lastMember.Approval || w.faultsOn):
+	case s.status.Reason == rollout.ReasonLastMemberHeld && (w.lastMember.Approval || w.faultsOn):
 		annotation = &s.lastMemberApproved
 	default:
 		return

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // The checks of doc.go, by the names that failed tests print.
@@ -43,7 +43,7 @@ type invariantState struct {
 	announcedMoves int // leader moves that etcdroll has announced by a write to the StatefulSet
 	moveCalls      int // leader moves that etcdroll has requested from etcd
 	writes         int
-	halts          []roll.Reason // of all rollouts since a tool has last deleted the annotations
+	halts          []rollout.Reason // of all rollouts since a tool has last deleted the annotations
 
 	movesFrom []int // for each announced move, the UID of the leader's pod
 

@@ -4,12 +4,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // job is a rehearsal or a hook, from the write that announces it. It is remembered after its deletion.
 type job struct {
-	roll.Job // as it was announced
+	rollout.Job // as it was announced
 
 	uid              int // 0 until it is created
 	exists           bool
@@ -82,7 +83,7 @@ func (w *world) runJob(j *job) {
 	}
 	template := works
 	for revision, b := range w.behaviors {
-		if j.Kind == roll.JobRehearsal && revisionName(revision) == j.Target {
+		if j.Kind == rollout.JobRehearsal && revisionName(revision) == j.Target {
 			template = b
 		}
 	}
@@ -154,7 +155,7 @@ func (w *world) readJob(f *rollFn) {
 		if j.state == roll.JobStuck || j.state == roll.JobFailed {
 			status.Words = "its pod does not work"
 		}
-		if j.state == roll.JobPassed && j.Kind != roll.JobRehearsal {
+		if j.state == roll.JobPassed && j.Kind != rollout.JobRehearsal {
 			status.Finished = timestamp(j.endsAt)
 		}
 	}
@@ -171,9 +172,9 @@ func (w *world) tryJob(f *rollFn) {
 
 // rehearsalObjects says that the status blames a rehearsal of the present template, and that one really has not passed.
 func (w *world) rehearsalObjects() bool {
-	return w.set.status.Reason == roll.ReasonRehearsalFailed && slices.ContainsFunc(w.jobs.all, func(j *job) bool {
+	return w.set.status.Reason == rollout.ReasonRehearsalFailed && slices.ContainsFunc(w.jobs.all, func(j *job) bool {
 		lost := j.uid != 0 && !j.exists && j.announcedDeletes == 0
-		return j.Kind == roll.JobRehearsal && j.Target == revisionName(w.set.template) && (j.state != roll.JobPassed || lost)
+		return j.Kind == rollout.JobRehearsal && j.Target == revisionName(w.set.template) && (j.state != roll.JobPassed || lost)
 	})
 }
 

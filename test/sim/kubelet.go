@@ -1,6 +1,6 @@
 package sim
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import "github.com/etcdroll/etcdroll/internal/snapshot"
 
 // createPod creates the pod. It also decides when the container runs, when the member joins
 // the cluster and when the pod is Ready. The pod can be Ready before its member has joined.
@@ -108,23 +108,23 @@ func (w *world) startContainer(i int, p *pod) {
 		return
 	}
 	if w.draining(i) && w.drains[i].volumeIsLocal && p.uid != w.drains[i].podUID {
-		p.trouble = guard.Unschedulable // the new pod needs the volume on the drained node
+		p.trouble = snapshot.Unschedulable // the new pod needs the volume on the drained node
 		return
 	}
 	switch w.behaviorOf(i, p.revision) {
 	case fitsNoNode:
-		p.trouble = guard.Unschedulable
+		p.trouble = snapshot.Unschedulable
 		return
 	case noImage:
 		if w.tick >= p.runAt {
-			p.trouble = guard.ImageTrouble
+			p.trouble = snapshot.ImageTrouble
 		}
 		return
 	}
 	if w.tick < p.runAt {
 		return
 	}
-	p.running, p.started, p.trouble, p.alarmed = true, w.tick, guard.NoTrouble, w.probeFails(p.revision)
+	p.running, p.started, p.trouble, p.alarmed = true, w.tick, snapshot.NoTrouble, w.probeFails(p.revision)
 	if p.joinAt < w.tick { // the container starts later than createPod has planned
 		w.planStart(i, p, w.tick)
 	}
@@ -136,13 +136,13 @@ func (w *world) runContainer(i int, p *pod) {
 		p.ready = false
 		w.members[i].running = false
 		if w.tick >= p.started+4 {
-			p.trouble = guard.CrashLoop
+			p.trouble = snapshot.CrashLoop
 		}
 		p.joinAt = w.tick + 2 // if the cause is fixed
 		p.readyAt = p.joinAt + 1
 		return
 	}
-	p.trouble = guard.NoTrouble
+	p.trouble = snapshot.NoTrouble
 	if w.tick >= p.joinAt && !w.members[i].running {
 		w.joinMember(i)
 	}

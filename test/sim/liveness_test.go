@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -47,8 +48,8 @@ func TestLiveness(t *testing.T) {
 func TestLivenessFindsProductsThatNeverFinish(t *testing.T) {
 	for name, p := range map[string]product{
 		"waits forever": changeDecision(func(_ roll.Observed, d *roll.Decision) {
-			if d.Step == roll.StepReplace {
-				d.Write, d.Step, d.Outcome = nil, roll.NoStep, roll.Waiting
+			if d.Step == rollout.StepReplace {
+				d.Write, d.Step, d.Outcome = nil, rollout.NoStep, roll.Waiting
 			}
 		}),
 		"never reports that it has finished": changeDecision(func(_ roll.Observed, d *roll.Decision) {
@@ -58,7 +59,7 @@ func TestLivenessFindsProductsThatNeverFinish(t *testing.T) {
 		}),
 		"never stops to write": changeDecision(func(o roll.Observed, d *roll.Decision) {
 			if d.Write == nil && d.Outcome == roll.Waiting {
-				writeInstead(o, d, func(*roll.Write) {})
+				writeInstead(o, d, func(*rollout.Write) {})
 			}
 		}),
 	} {

@@ -3,8 +3,8 @@ package sim
 import (
 	"strconv"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/sim/statefulset"
 )
 
@@ -40,8 +40,8 @@ type set struct {
 	release         string // the name that a person gave to this template
 	resume          string // the id of the halt that a person wants to end
 	claimsPartition bool   // whether etcdroll is the field manager of the partition
-	status          roll.Status
-	record          *roll.Record // etcdroll's notes about the rollout; never changed after it was stored
+	status          rollout.Status
+	record          *rollout.Record // etcdroll's notes about the rollout; never changed after it was stored
 
 	lastMemberApproved string // a revision
 	skipsRehearsal     string // the revision for which a person has overridden the rehearsal
@@ -91,7 +91,7 @@ type pod struct {
 	uid, resourceVersion          int
 	revision                      int
 	created, started, readyChange int // ticks
-	trouble                       guard.Trouble
+	trouble                       snapshot.Trouble
 
 	runAt, joinAt, readyAt int // when the container starts, the member joins, and the pod is Ready
 	stopAt, deletedAt      int // when the member ends, and the object is deleted
@@ -136,12 +136,12 @@ const (
 	isRefused           // the API server does not accept the pod
 )
 
-const clusterID guard.ID = 0xc1
+const clusterID snapshot.ID = 0xc1
 
-func memberID(i int) guard.ID { return guard.ID(0xe7cd0000 + 17*uint64(i+1)) }
+func memberID(i int) snapshot.ID { return snapshot.ID(0xe7cd0000 + 17*uint64(i+1)) }
 
 // indexOf returns the index of the member with this id, or noPod.
-func indexOf(id guard.ID) int {
+func indexOf(id snapshot.ID) int {
 	for i := range maxMembers {
 		if memberID(i) == id {
 			return i

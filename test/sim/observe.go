@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -55,7 +57,7 @@ func (w *world) observe(f *rollFn) {
 		o.Record = w.throughAnnotation(*s.record)
 	}
 	o.Limits = w.limits
-	o.Set = guard.Set{
+	o.Set = snapshot.Set{
 		Namespace: "db", Name: "etcd", UID: setUID, Managed: s.managed, Deleting: s.deleting,
 		Generation: s.generation, ObservedGeneration: s.observedGeneration,
 		Strategy: w.strategy, Management: w.management, MaxUnavailable: s.maxUnavailable,
@@ -66,16 +68,16 @@ func (w *world) observe(f *rollFn) {
 		o.Overrides = overridesOfSoftGates(o.Set.UpdateRevision)
 	}
 	w.observeFeatures(f)
-	if w.strategy == guard.OnDelete {
+	if w.strategy == snapshot.OnDelete {
 		o.Set.Partition = 0 // such a StatefulSet has no partition
 	}
-	o.Pods = make([]guard.Pod, s.replicas)
+	o.Pods = make([]snapshot.Pod, s.replicas)
 	for i := range o.Pods {
 		o.Pods[i] = w.observedPod(&f.pods[i])
 		o.Pods[i].NodeDrained = f.intent.Kind == roll.Evict && w.draining(i)
 	}
-	o.Budget = guard.Budget{Read: guard.Yes}
-	o.Template = guard.Template{Data: guard.Persistent, Grace: 30 * time.Second, Version: "3.6.16"}
+	o.Budget = snapshot.Budget{Read: snapshot.Yes}
+	o.Template = snapshot.Template{Data: snapshot.Persistent, Grace: 30 * time.Second, Version: "3.6.16"}
 	o.Template.Placement = revisionName(s.template) // each template may cure a pod that fits no node
 	if f.upToDate {
 		w.condition.changeObjects(o)
@@ -96,17 +98,17 @@ func (w *world) serverTime(tick int) time.Time {
 }
 
 // overridesOfSoftGates are the settings of a person who wants to skip all gates that can be skipped.
-func overridesOfSoftGates(revision string) []guard.Override {
-	var list []guard.Override
-	for _, g := range []guard.Gate{guard.ReadyLongEnough, guard.NoRecentElection, guard.DatabaseBelowQuota, guard.DisruptionAllowed, guard.TemplateSafe, guard.OthersReachable} {
-		list = append(list, guard.Override{Gate: g, Revision: revision, Until: epoch.Add(24 * time.Hour), Reason: "test"})
+func overridesOfSoftGates(revision string) []snapshot.Override {
+	var list []snapshot.Override
+	for _, g := range []snapshot.Gate{guard.ReadyLongEnough, guard.NoRecentElection, guard.DatabaseBelowQuota, guard.DisruptionAllowed, guard.TemplateSafe, guard.OthersReachable} {
+		list = append(list, snapshot.Override{Gate: g, Revision: revision, Until: epoch.Add(24 * time.Hour), Reason: "test"})
 	}
 	return list
 }
 
 // throughAnnotation converts the record to JSON and back, because etcdroll stores it in an
 // annotation. The result must be the same. Only some walks do this, because it is slow.
-func (w *world) throughAnnotation(r roll.Record) roll.Record {
+func (w *world) throughAnnotation(r rollout.Record) rollout.Record {
 	if !w.recordAsJSON {
 		return r
 	}
@@ -114,7 +116,7 @@ func (w *world) throughAnnotation(r roll.Record) roll.Record {
 	if err != nil {
 		panic(err)
 	}
-	result := roll.Record{History: r.History} // the history has its own annotation
+	result := rollout.Record{History: r.History} // the history has its own annotation
 	if err := json.Unmarshal(text, &result); err != nil {
 		panic(err)
 	}
@@ -122,11 +124,11 @@ func (w *world) throughAnnotation(r roll.Record) roll.Record {
 }
 
 // observedPod converts a pod to the input of pkg/roll.
-func (w *world) observedPod(p *pod) guard.Pod {
+func (w *world) observedPod(p *pod) snapshot.Pod {
 	if !p.exists {
-		return guard.Pod{}
+		return snapshot.Pod{}
 	}
-	g := guard.Pod{
+	g := snapshot.Pod{
 		Exists: true, Owned: true, UID: uidName(p.uid), Revision: revisionName(p.revision),
 		Terminating: p.terminating, Ready: p.running && p.ready && !p.failed,
 		ReadyChanged: timestamp(p.readyChange), Created: timestamp(p.created), Trouble: p.trouble,
@@ -165,8 +167,8 @@ func (w *world) askMembers(f *rollFn) {
 // if the leader does not answer.
 func (w *world) startProbe(f *rollFn) {
 	o := &f.observed
-	o.Probed, o.AlarmsRead, o.Auth = true, guard.Yes, guard.No
-	o.Members = make([]guard.Member, f.set.replicas)
+	o.Probed, o.AlarmsRead, o.Auth = true, snapshot.Yes, snapshot.No
+	o.Members = make([]snapshot.Member, f.set.replicas)
 	o.Commit = 0
 	if w.hasLeader() && !w.happens(loseMemberAnswer) {
 		o.Commit = w.commit
@@ -190,25 +192,25 @@ func (w *world) askMember(f *rollFn, i int) {
 	f.podReplaced[i] = w.podReplacedSinceRead(f, i)
 	answer := &f.observed.Members[i]
 	// The pod may have got a node since it was read, but the function does not know its address.
-	hadNoNode := f.pods[i].trouble == guard.Unschedulable
+	hadNoNode := f.pods[i].trouble == snapshot.Unschedulable
 	if !m.up() || w.happens(loseMemberAnswer) || hadNoNode {
-		answer.Problem = guard.Unreachable
+		answer.Problem = snapshot.Unreachable
 		return
 	}
-	*answer = guard.Member{
+	*answer = snapshot.Member{
 		Reached: true, ID: memberID(i), Cluster: clusterID, Term: m.term, Version: "3.6.16",
-		Peers: w.condition.memberList(w.replicas), DBSize: 1 << 20, Quota: 1 << 31, Read: guard.No,
+		Peers: w.condition.memberList(w.replicas), DBSize: 1 << 20, Quota: 1 << 31, Read: snapshot.No,
 	}
 	if m.leader != noPod {
 		answer.Leader = memberID(m.leader)
 	}
 	applied := w.commit - min(m.lag, w.commit)
-	answer.Last = guard.Sample{Applied: applied, Revision: int64(applied)}
+	answer.Last = snapshot.Sample{Applied: applied, Revision: int64(applied)}
 	if m.corrupt {
 		answer.Last.Revision--
 	}
 	answer.First = answer.Last                          // the simulation asks each member only once
 	if w.hasQuorum() && w.hasLeader() && m.lag < 1000 { // a linearizable read needs all of this
-		answer.Read = guard.Yes
+		answer.Read = snapshot.Yes
 	}
 }

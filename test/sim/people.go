@@ -3,6 +3,7 @@ package sim
 import (
 	"strconv"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -36,7 +37,7 @@ func (w *world) peopleTurn() {
 	}
 	if w.happens(loseRecord) && w.set.record != nil {
 		w.log("a tool deletes the annotations of etcdroll")
-		w.set.record, w.set.status = nil, roll.Status{}
+		w.set.record, w.set.status = nil, rollout.Status{}
 		w.abandonJobs()
 		w.invariants.halts = nil // the history of the rollouts was in the annotations
 		w.set.resourceVersion++

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // fault is a kind of fault that can happen in a walk.
@@ -77,8 +77,8 @@ const (
 // profile has the settings of one walk.
 type profile struct {
 	replicas          int
-	strategy          guard.Strategy
-	management        guard.Management
+	strategy          snapshot.Strategy
+	management        snapshot.Management
 	countsUnavailable bool // feature gate MaxUnavailableStatefulSet
 	admissionPolicy   bool // whether the admission policy is installed
 	mayDelete         bool // whether etcdroll has the right to delete pods
@@ -92,7 +92,7 @@ type profile struct {
 	overridesGates    bool // a person skips some gates
 	minReady          time.Duration
 	slowness          int // pods need this many times longer
-	limits            guard.Limits
+	limits            snapshot.Limits
 	faultTicks        int // how many ticks have faults, before the part without faults
 	rates             [faultKinds]float64
 	features
@@ -100,8 +100,8 @@ type profile struct {
 
 // simulatedLimits are about a tenth of the default limits, so that a walk of a few minutes
 // has many steps.
-func simulatedLimits() guard.Limits {
-	l := guard.DefaultLimits()
+func simulatedLimits() snapshot.Limits {
+	l := snapshot.DefaultLimits()
 	l.Cooldown = 3 * time.Second
 	l.ReadyTimeout = 30 * time.Second
 	l.HealthTimeout = 8 * time.Second
@@ -119,8 +119,8 @@ func simulatedLimits() guard.Limits {
 func newProfile(d dice) profile {
 	p := profile{
 		replicas:          oneOf(d, 3, 3, 3, 5, 5, 1),
-		strategy:          guard.RollingUpdate,
-		management:        guard.OrderedReady,
+		strategy:          snapshot.RollingUpdate,
+		management:        snapshot.OrderedReady,
 		countsUnavailable: d.chance(0.6),
 		admissionPolicy:   d.chance(0.6),
 		mayDelete:         d.chance(0.8),
@@ -136,10 +136,10 @@ func newProfile(d dice) profile {
 		faultTicks:        d.between(150, 450),
 	}
 	if d.chance(0.15) {
-		p.strategy = guard.OnDelete
+		p.strategy = snapshot.OnDelete
 	}
 	if d.chance(0.4) {
-		p.management = guard.Parallel
+		p.management = snapshot.Parallel
 	}
 	if d.chance(0.2) {
 		p.minReady = 5 * time.Second

@@ -6,25 +6,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // unreachableBecause lists reasons and gates that no walk can reach, and why.
 var unreachableBecause = map[string]string{
-	"rule the StatefulSet is scaled to zero":        "the walks do not scale; package story does",
-	"rule the next pod must not be deleted":         noClaims,
-	"reason " + string(roll.ReasonClaimDeleted):     noClaims,
-	"reason " + string(roll.ReasonClaimsUnreadable): noClaims,
-	"reason " + string(roll.ReasonMemberBusy):       "the members of the simulation have no metrics; pkg/roll tests it",
-	"reason " + string(roll.ReasonLeaderUnknown):    "the gate LeaderAgreed fails before this rule",
-	"reason " + string(roll.ReasonNoCandidate):      "the gates CaughtUp and LinearizableRead fail before this rule",
-	"failed gate " + string(guard.ChangeSafe):       "the simulation has no pod specs to compare; pkg/observe tests it",
-	"failed gate " + string(guard.StatusCurrent):    "etcdroll waits for a new status before it checks the gates",
+	"rule the StatefulSet is scaled to zero":           "the walks do not scale; package story does",
+	"rule the next pod must not be deleted":            noClaims,
+	"reason " + string(rollout.ReasonClaimDeleted):     noClaims,
+	"reason " + string(rollout.ReasonClaimsUnreadable): noClaims,
+	"reason " + string(rollout.ReasonMemberBusy):       "the members of the simulation have no metrics; pkg/roll tests it",
+	"reason " + string(rollout.ReasonLeaderUnknown):    "the gate LeaderAgreed fails before this rule",
+	"reason " + string(rollout.ReasonNoCandidate):      "the gates CaughtUp and LinearizableRead fail before this rule",
+	"failed gate " + string(guard.ChangeSafe):          "the simulation has no pod specs to compare; pkg/observe tests it",
+	"failed gate " + string(guard.StatusCurrent):       "etcdroll waits for a new status before it checks the gates",
 
-	"rule another tool has dropped the annotations":    noMemory,
-	"reason " + string(roll.ReasonRecordLost):          noMemory,
-	"reason " + string(roll.ReasonWaitingForNamespace): "the simulation has one namespace; pkg/roll tests it",
+	"rule another tool has dropped the annotations":       noMemory,
+	"reason " + string(rollout.ReasonRecordLost):          noMemory,
+	"reason " + string(rollout.ReasonWaitingForNamespace): "the simulation has one namespace; pkg/roll tests it",
 }
 
 const noMemory = "the trigger of the simulation remembers no annotations; pkg/trigger and pkg/roll test that"

@@ -3,7 +3,7 @@ package sim
 import (
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // followRemedy does what a person does after the rollout has stopped. In half of the walks, the person
@@ -16,14 +16,14 @@ func (w *world) followRemedy(try int) {
 	if w.logging() {
 		w.logf("---- remedy %d for %s ----", try, reason)
 	}
-	if reason == roll.ReasonDeleteNeeded {
+	if reason == rollout.ReasonDeleteNeeded {
 		w.runShownCommand()
 	}
-	if reason == roll.ReasonRehearsalFailed {
+	if reason == rollout.ReasonRehearsalFailed {
 		w.answerRehearsal()
 		return
 	}
-	if reason == roll.ReasonOutOfSpace {
+	if reason == rollout.ReasonOutOfSpace {
 		w.runShownCommand()
 		return
 	}

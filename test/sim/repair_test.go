@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -37,7 +38,7 @@ func newRepair(seed uint64, p product, change func(*profile)) *repair {
 	w := newWorld(seed, p)
 	w.tick = firstChange // this walk applies its own template
 	for i := range w.history {
-		w.history[i] = snapshot{w.set, w.pods}
+		w.history[i] = storedVersion{w.set, w.pods}
 	}
 	w.drawAilment()
 	w.runTicks(60)
@@ -61,7 +62,7 @@ func (r *repair) run(each func(ticksSinceCure int)) {
 		}
 		// A function that dies three times between its write and its delete has used up the attempts. For each halt,
 		// status prints the command to resume. Once the faults are over, one must be enough.
-		if r.halted() && r.set.status.Reason == roll.ReasonAttemptsExhausted && !r.faultsOn && !resumed {
+		if r.halted() && r.set.status.Reason == rollout.ReasonAttemptsExhausted && !r.faultsOn && !resumed {
 			r.resume()
 			r.commands, resumed = r.commands+1, true
 		}
@@ -174,7 +175,7 @@ func TestARepairedPodThatIsDeletedKeepsTheNewTemplate(t *testing.T) {
 		r := newRepair(seed, realProduct(), func(p *profile) {
 			withBothRights(p)
 			p.rates, p.replicas = [faultKinds]float64{}, 3
-			p.lastMember, p.afterEachHook = roll.LastMemberHold{}, false // either keeps the old revision current for longer
+			p.lastMember, p.afterEachHook = rollout.LastMemberHold{}, false // either keeps the old revision current for longer
 		})
 		r.run(func(int) {
 			for i := range r.replicas {
@@ -211,7 +212,7 @@ func TestRepairWalksNoticeAProductThatCannotRepair(t *testing.T) {
 		}
 	})
 	for seed := uint64(firstRepairSeed); seed < firstRepairSeed+20; seed++ {
-		r := newRepair(seed, forgetful, func(p *profile) { withBothRights(p); p.strategy = guard.RollingUpdate })
+		r := newRepair(seed, forgetful, func(p *profile) { withBothRights(p); p.strategy = snapshot.RollingUpdate })
 		if r.run(func(int) {}); r.invariants.violation != nil {
 			return
 		}

@@ -1,8 +1,6 @@
 package sim
 
-import (
-	"github.com/etcdroll/etcdroll/pkg/roll"
-)
+import "github.com/etcdroll/etcdroll/internal/rollout"
 
 func (w *world) windowClosed() bool { return w.faultsOn && w.tick < w.windowOpensAt }
 
@@ -23,7 +21,7 @@ func (w *world) triggerSleeps() bool {
 	cache := rollFn{intent: w.triggerIntent(), set: w.set, pods: w.pods, readAt: w.tick}
 	w.observe(&cache)
 	o := cache.observed
-	o.OnlyMetadata, o.Schedule, o.Limits, o.Overrides = true, roll.Schedule{}, simulatedLimits(), nil
+	o.OnlyMetadata, o.Schedule, o.Limits, o.Overrides = true, rollout.Schedule{}, simulatedLimits(), nil
 	for i := range o.Pods {
 		o.Pods[i].Ready = false
 	}

@@ -1,6 +1,6 @@
 package sim
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import "github.com/etcdroll/etcdroll/internal/snapshot"
 
 // planNode lets a new pod wait for a node, as for an autoscaler. Some wait for longer than ReadyTimeout.
 func (w *world) planNode(p *pod) {
@@ -15,9 +15,9 @@ func (w *world) waitsForNode(p *pod) bool {
 	case p.nodeAt == 0:
 		return false
 	case w.faultsOn && w.tick < p.nodeAt:
-		p.trouble = guard.Unschedulable
+		p.trouble = snapshot.Unschedulable
 		return true
 	}
-	p.nodeAt, p.trouble = 0, guard.NoTrouble
+	p.nodeAt, p.trouble = 0, snapshot.NoTrouble
 	return false
 }

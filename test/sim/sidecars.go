@@ -1,15 +1,15 @@
 package sim
 
 import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // sidecar is the failure of a second container. It makes the pod unready, and does no harm to the member.
 type sidecar struct {
-	until   int           // tick
-	trouble guard.Trouble // CrashLoop, or none if only its probe fails
-	podUID  int           // the pod that fails; 0 if a new pod fails too
+	until   int              // tick
+	trouble snapshot.Trouble // CrashLoop, or none if only its probe fails
+	podUID  int              // the pod that fails; 0 if a new pod fails too
 }
 
 // sidecarTurn lets the sidecar of one pod fail, or those of all pods.
@@ -18,7 +18,7 @@ func (w *world) sidecarTurn() {
 		return
 	}
 	if w.chance(0.01) {
-		failure := sidecar{until: w.tick + w.between(8, 200), trouble: oneOf(w.dice, guard.NoTrouble, guard.CrashLoop)}
+		failure := sidecar{until: w.tick + w.between(8, 200), trouble: oneOf(w.dice, snapshot.NoTrouble, snapshot.CrashLoop)}
 		victim, everywhere, newPodHelps := w.IntN(w.replicas), w.chance(0.3), w.chance(0.6)
 		for i := range w.replicas {
 			if i != victim && !everywhere {
@@ -31,7 +31,7 @@ func (w *world) sidecarTurn() {
 			w.log("the sidecar of " + podName(i) + " fails")
 		}
 	}
-	if reason := w.set.status.Reason; (reason == roll.ReasonDeleteNeeded || reason == roll.ReasonOtherPodBroken) && w.chance(0.02) {
+	if reason := w.set.status.Reason; (reason == rollout.ReasonDeleteNeeded || reason == rollout.ReasonOtherPodBroken) && w.chance(0.02) {
 		w.runShownCommand()
 	}
 }

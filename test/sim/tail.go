@@ -3,7 +3,8 @@ package sim
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -98,7 +99,7 @@ func (s *stabilityWatch) isStable() bool {
 		s.reconciliations = s.world.reconciliations - s.reconciliationsAtStart
 	}
 	unchangedFor := s.tick - s.lastChange
-	awaitsDrain := s.set.status.Reason == roll.ReasonEvicting && unchangedFor <= ticksOf(awaitsDrainFor)
+	awaitsDrain := s.set.status.Reason == rollout.ReasonEvicting && unchangedFor <= ticksOf(awaitsDrainFor)
 	if unchangedFor <= s.timeouts || awaitsDrain {
 		s.decisionsInTime = s.decisionsMade()
 	}
@@ -121,7 +122,7 @@ func (w *world) nameStableState(stable bool, when string) string {
 		return "converged"
 	case w.halted() && !w.noFaults:
 		return "halted: " + string(s.Reason)
-	case s.Phase == roll.PhaseBlocked && (w.hasBrokenPod() || w.rehearsalObjects() || s.Reason == roll.ReasonDeleteNeeded) && !w.set.unlocked(): // only a person can help
+	case s.Phase == rollout.PhaseBlocked && (w.hasBrokenPod() || w.rehearsalObjects() || s.Reason == rollout.ReasonDeleteNeeded) && !w.set.unlocked(): // only a person can help
 		return "blocked: " + string(s.Reason)
 	default:
 		w.violated(rolloutEnds, "stopped %s with phase %s (%s): %s", when, s.Phase, s.Reason, w.state())
@@ -131,7 +132,7 @@ func (w *world) nameStableState(stable bool, when string) string {
 
 // decisionsMade counts the decisions, without those for old events.
 func (w *world) decisionsMade() int {
-	return w.coverage.decisions - w.coverage.reasons[string(roll.ReasonStaleEvent)]
+	return w.coverage.decisions - w.coverage.reasons[string(rollout.ReasonStaleEvent)]
 }
 
 // changingState has the versions of all objects, and the leader. They do not change any more when the
@@ -154,7 +155,7 @@ func (w *world) changingState() changingState {
 // converged says whether etcdroll has marked the StatefulSet as converged, and whether this is true.
 func (w *world) converged() bool {
 	s := &w.set
-	marked := s.status.Phase == roll.PhaseConverged && s.status.ConvergedRevision == revisionName(s.template) &&
+	marked := s.status.Phase == rollout.PhaseConverged && s.status.ConvergedRevision == revisionName(s.template) &&
 		s.status.ConvergedRelease == s.release && w.record().Done
 	if !marked || s.unlocked() || s.claimsPartition || s.observedGeneration != s.generation {
 		return false
@@ -170,7 +171,7 @@ func (w *world) converged() bool {
 // halted says whether etcdroll has halted the rollout of the current template, with a reason.
 func (w *world) halted() bool {
 	s := &w.set
-	return s.status.Phase == roll.PhaseHalted && s.status.HaltedRevision == revisionName(s.template) && s.status.Reason != "" && !w.set.unlocked()
+	return s.status.Phase == rollout.PhaseHalted && s.status.HaltedRevision == revisionName(s.template) && s.status.Reason != "" && !w.set.unlocked()
 }
 
 // hasBrokenPod says whether a pod is not healthy because its template is broken.
@@ -233,7 +234,7 @@ func (w *world) checkLeaderMoves() {
 		return
 	}
 	necessary := 1
-	if w.invariants.firstLeader == w.replicas-1 && w.strategy == guard.RollingUpdate {
+	if w.invariants.firstLeader == w.replicas-1 && w.strategy == snapshot.RollingUpdate {
 		necessary = 2
 	}
 	moves := w.invariants.moveCalls
@@ -251,8 +252,8 @@ func (w *world) checkLeaderMoves() {
 // checkHistory checks that a person can still read about each halt.
 func (w *world) checkHistory() {
 	for _, reason := range w.invariants.halts {
-		isThisHalt := func(s roll.Stop) bool { return s.Phase == roll.PhaseHalted && s.Reason == reason }
-		hasThisHalt := func(r roll.Summary) bool { return slices.ContainsFunc(r.Stops, isThisHalt) }
+		isThisHalt := func(s rollout.Stop) bool { return s.Phase == rollout.PhaseHalted && s.Reason == reason }
+		hasThisHalt := func(r rollout.Summary) bool { return slices.ContainsFunc(r.Stops, isThisHalt) }
 		if !slices.ContainsFunc(w.record().History, hasThisHalt) {
 			w.violated(haltsInHistory, "the halt with the reason %s is missing", reason)
 		}

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -55,7 +56,7 @@ func eventName(i roll.Intent) string {
 	case roll.Hint:
 		return "hint"
 	}
-	if i.Hold != nil && *i.Hold != (roll.Hold{}) {
+	if i.Hold != nil && *i.Hold != (rollout.Hold{}) {
 		return fmt.Sprintf("check %+v", *i.Hold)
 	}
 	return "check"
@@ -105,8 +106,8 @@ func podState(p *pod) string {
 
 // String is the first line of a timeline.
 func (p profile) String() string {
-	strategies := [...]string{guard.RollingUpdate: "RollingUpdate", guard.OnDelete: "OnDelete"}
-	managements := [...]string{guard.OrderedReady: "OrderedReady", guard.Parallel: "Parallel"}
+	strategies := [...]string{snapshot.RollingUpdate: "RollingUpdate", snapshot.OnDelete: "OnDelete"}
+	managements := [...]string{snapshot.OrderedReady: "OrderedReady", snapshot.Parallel: "Parallel"}
 	starts := [...]string{convergedSet: "converged", newLocked: "new and locked", newUnlocked: "new and unlocked", halfUpdated: "half updated", withoutPods: "without pods"}
 	return fmt.Sprintf("%d replicas, %s, %s, starts %s; controller counts unavailable pods %v, admission policy %v, right to delete %v, %d functions, no faults %v; %+v",
 		p.replicas, strategies[p.strategy], managements[p.management], starts[p.start], p.countsUnavailable, p.admissionPolicy, p.mayDelete, p.functions, p.noFaults, p.features)

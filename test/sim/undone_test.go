@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -31,7 +32,7 @@ func newFight() *fight {
 	})
 	p.changeProfile = func(p *profile) {
 		*p = profile{
-			replicas: 3, strategy: guard.RollingUpdate, management: guard.Parallel, functions: 1, slowness: 1,
+			replicas: 3, strategy: snapshot.RollingUpdate, management: snapshot.Parallel, functions: 1, slowness: 1,
 			mayDelete: true, maySetRevision: true, noFaults: true, recordAsJSON: true, limits: simulatedLimits(),
 		}
 	}
@@ -62,7 +63,7 @@ func (f *fight) finishRollout() {
 func (f *fight) withNewSelector() {
 	f.set.paused = true
 	f.runTicks(firstChange + 8)
-	f.set.record, f.set.status, f.set.currentRevision, f.set.paused = nil, roll.Status{}, f.set.template, false
+	f.set.record, f.set.status, f.set.currentRevision, f.set.paused = nil, rollout.Status{}, f.set.template, false
 	f.set.resourceVersion++
 }
 
@@ -87,34 +88,34 @@ func TestAWriteThatIsUndoneIsRepeatedAFewTimesAndThenReported(t *testing.T) {
 		prepare func(*fight)
 		undo    func(*fight) bool
 		says    string
-		ends    roll.Phase
+		ends    rollout.Phase
 	}{
-		"the lowered partition":                   {func(*fight) {}, resetPartition(3), "sets partition", roll.PhaseHalted},
-		"the revision from before a new selector": {(*fight).withNewSelector, resetToNewRevision, "new selector", roll.PhaseConverged},
+		"the lowered partition":                   {func(*fight) {}, resetPartition(3), "sets partition", rollout.PhaseHalted},
+		"the revision from before a new selector": {(*fight).withNewSelector, resetToNewRevision, "new selector", rollout.PhaseConverged},
 		"a promotion": {
 			func(f *fight) { f.ailment.ofPod[0] = crashes; f.deletePod(0, byOthers) },
-			func(f *fight) bool { return reset(&f.set.currentRevision, 0) }, "has not lasted", roll.PhaseBlocked,
+			func(f *fight) bool { return reset(&f.set.currentRevision, 0) }, "has not lasted", rollout.PhaseBlocked,
 		},
 		"the deletion of a pod": {
-			func(f *fight) { f.strategy = guard.OnDelete },
-			func(f *fight) bool { return reset(&f.pods[2].revision, 0) }, "tried 3 times", roll.PhaseHalted,
+			func(f *fight) { f.strategy = snapshot.OnDelete },
+			func(f *fight) bool { return reset(&f.pods[2].revision, 0) }, "tried 3 times", rollout.PhaseHalted,
 		},
 		"the owners of the partition": {
-			(*fight).finishRollout, func(f *fight) bool { return reset(&f.set.claimsPartition, true) }, "managedFields", roll.PhaseConverged,
+			(*fight).finishRollout, func(f *fight) bool { return reset(&f.set.claimsPartition, true) }, "managedFields", rollout.PhaseConverged,
 		},
 		"a leader move": {
 			func(f *fight) { f.elect(2) },
 			func(f *fight) bool {
 				return f.leader != 2 && f.tick%8 == 0 && f.transfer(f.leader, 2)
-			}, "leadership", roll.PhaseHalted,
+			}, "leadership", rollout.PhaseHalted,
 		},
 		"a Job": {
 			func(f *fight) { f.beforeHook = true },
-			func(f *fight) bool { return len(f.jobs.all) > 0 && reset(&f.jobs.all[0].exists, false) }, "never found it", roll.PhaseHalted,
+			func(f *fight) bool { return len(f.jobs.all) > 0 && reset(&f.jobs.all[0].exists, false) }, "never found it", rollout.PhaseHalted,
 		},
 		"the removal of a resume": {
 			func(f *fight) { f.rehearsal = true; f.runTicks(firstChange); f.behaviors[f.set.template] = crashes },
-			func(f *fight) bool { return reset(&f.set.resume, "from-git") }, "etcdroll.dev/resume", roll.PhaseBlocked,
+			func(f *fight) bool { return reset(&f.set.resume, "from-git") }, "etcdroll.dev/resume", rollout.PhaseBlocked,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

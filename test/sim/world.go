@@ -3,7 +3,8 @@ package sim
 import (
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -13,8 +14,8 @@ const tickLength = 250 * time.Millisecond
 // epoch is the simulated time at tick 0.
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// snapshot has the objects that the API server had at the end of a tick.
-type snapshot struct {
+// storedVersion has the objects that the API server had at the end of a tick.
+type storedVersion struct {
 	set  set
 	pods [maxMembers]pod
 }
@@ -37,7 +38,7 @@ type world struct {
 	set     set
 	pods    [maxMembers]pod
 	members [maxMembers]member
-	history [historyLength]snapshot
+	history [historyLength]storedVersion
 	nextUID int
 
 	leader     int    // index of the member that leads, or noPod
@@ -105,11 +106,11 @@ func (w *world) createSet() {
 	}
 	switch w.start {
 	case convergedSet:
-		w.set.record = &roll.Record{UID: setUID, Seq: 4, Target: revisionName(0), Generation: 1, Done: true, Cluster: clusterID, Members: map[int]guard.ID{}}
+		w.set.record = &rollout.Record{UID: setUID, Seq: 4, Target: revisionName(0), Generation: 1, Done: true, Cluster: clusterID, Members: map[int]snapshot.ID{}}
 		for i := range w.replicas {
 			w.set.record.Members[i] = memberID(i)
 		}
-		w.set.status = roll.Status{Phase: roll.PhaseConverged, ConvergedRevision: revisionName(0), ConvergedRelease: "r0"}
+		w.set.status = rollout.Status{Phase: rollout.PhaseConverged, ConvergedRevision: revisionName(0), ConvergedRelease: "r0"}
 	case newLocked:
 		w.set.partition = oneOf(w.dice, w.replicas, w.replicas+2) // both lock the StatefulSet
 	case newUnlocked:
@@ -119,7 +120,7 @@ func (w *world) createSet() {
 	case withoutPods:
 		w.set.currentRevision, w.set.updateRevision, w.set.observedGeneration = noRevision, noRevision, 0
 	}
-	if w.strategy == guard.OnDelete {
+	if w.strategy == snapshot.OnDelete {
 		w.set.partition = w.replicas // with OnDelete, Kubernetes ignores the partition
 	}
 	if w.set.unlocked() {
@@ -179,7 +180,7 @@ func (w *world) advance() {
 	w.checkMembersDown()
 }
 
-func (w *world) saveSnapshot() { w.history[w.tick%historyLength] = snapshot{w.set, w.pods} }
+func (w *world) saveSnapshot() { w.history[w.tick%historyLength] = storedVersion{w.set, w.pods} }
 
 // happens draws whether this fault happens now.
 func (w *world) happens(f fault) bool { return w.faultsOn && w.chance(w.rates[f]) }
@@ -193,9 +194,9 @@ func timestamp(tick int) time.Time { return timeAt(tick).Truncate(time.Second) }
 func ticksOf(d time.Duration) int { return int((d + tickLength - 1) / tickLength) }
 
 // record returns etcdroll's record of the rollout. It is empty if the StatefulSet has none.
-func (w *world) record() *roll.Record {
+func (w *world) record() *rollout.Record {
 	if w.set.record == nil {
-		return &roll.Record{}
+		return &rollout.Record{}
 	}
 	return w.set.record
 }

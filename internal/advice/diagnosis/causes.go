@@ -3,9 +3,9 @@ package diagnosis
 import (
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Cause is a kind of fault.
@@ -146,8 +146,8 @@ var Causes = []Entry{
 }
 
 // Advice is the hint with the address of the runbook.
-func (e Entry) Advice() guard.Advice {
-	return guard.Say(strings.TrimSuffix(e.Hint, ".") + " (see " + runbook.Address + e.Runbook + ").")
+func (e Entry) Advice() advice.Advice {
+	return advice.Say(strings.TrimSuffix(e.Hint, ".") + " (see " + runbook.Address + e.Runbook + ").")
 }
 
 func (c Cause) entry() Entry { return *lookup.Find(Causes, func(e Entry) bool { return e.Cause == c }) }

@@ -6,24 +6,24 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // sameData is Unknown unless both members have hashed the same range of revisions.
-func (c Cluster) sameData(a, b Row) guard.Answer {
+func (c Cluster) sameData(a, b Row) snapshot.Answer {
 	x, y := c.Hashes[a.Member.ID], c.Hashes[b.Member.ID]
 	switch {
 	case !a.Answers(), !b.Answers(), !x.ComparableTo(y):
-		return guard.Unknown
+		return snapshot.Unknown
 	case x.Sum == y.Sum:
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
 // agreeing returns those of the rows that have the hash of r.
 func (c Cluster) agreeing(r Row, rows []Row) []Row {
-	return lookup.Where(rows, func(other Row) bool { return c.sameData(r, other) == guard.Yes })
+	return lookup.Where(rows, func(other Row) bool { return c.sameData(r, other) == snapshot.Yes })
 }
 
 // AgreesWithQuorum says that the member is one of a quorum with the same hash.
@@ -60,7 +60,7 @@ func (c Cluster) Hashable() []Row {
 func (c Cluster) CopiesMayDiffer() bool {
 	voters := c.Hashable()
 	return c.HasCorruptAlarm() || slices.ContainsFunc(voters, func(a Row) bool {
-		return slices.ContainsFunc(voters, func(b Row) bool { return guard.Contradict(a.Member, b.Member) })
+		return slices.ContainsFunc(voters, func(b Row) bool { return snapshot.Contradict(a.Member, b.Member) })
 	})
 }
 
@@ -104,14 +104,14 @@ func (c Cluster) otherCluster(r Row) string {
 }
 
 // ownerOf returns the pod at whose address the member is listed, or "".
-func (c Cluster) ownerOf(id guard.ID) string {
-	listed := lookup.First(c.Member(c.Leader).Peers, func(p guard.Peer) bool { return p.ID == id })
+func (c Cluster) ownerOf(id snapshot.ID) string {
+	listed := lookup.First(c.Member(c.Leader).Peers, func(p snapshot.Peer) bool { return p.ID == id })
 	return lookup.First(c.Rows, func(r Row) bool { return r.Name == hostOf(listed) }).Name
 }
 
 // judgeHash returns "" if the hash of the member speaks for it, or says nothing.
 func (c Cluster) judgeHash(r Row) (Cause, string) {
-	differing := lookup.Where(c.Rows, func(other Row) bool { return c.sameData(r, other) == guard.No })
+	differing := lookup.Where(c.Rows, func(other Row) bool { return c.sameData(r, other) == snapshot.No })
 	if len(differing) == 0 || c.AgreesWithQuorum(r) {
 		return "", ""
 	}

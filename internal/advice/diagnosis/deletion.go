@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file proposes the remedies that delete a pod. Package deletion judges them.
@@ -87,8 +88,8 @@ func (c Cluster) orNewTemplate(r Row, cause Cause, remedy Remedy) Remedy {
 	return remedy
 }
 
-func advise(ruling deletion.Ruling, text, aim string) guard.Advice {
-	return guard.Say(strings.TrimSpace(text+" "+ruling.Caution())).Run(ruling.Aim(aim), ruling.Command)
+func advise(ruling deletion.Ruling, text, aim string) advice.Advice {
+	return advice.Say(strings.TrimSpace(text+" "+ruling.Caution())).Run(ruling.Aim(aim), ruling.Command)
 }
 
 // ChangeOfTemplate takes a remedy that changes the template, or returns it to the revision backTo. If the restarts that
@@ -116,9 +117,9 @@ func (c Cluster) ChangeOfTemplate(remedy Remedy, backTo string) Remedy {
 const setOnDelete = `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
 
 // PartitionCommand sets the partition, and the strategy RollingUpdate if the StatefulSet has another.
-func PartitionCommand(set guard.Set, partition int) string {
+func PartitionCommand(set snapshot.Set, partition int) string {
 	strategy := fmt.Sprintf(`"rollingUpdate":{"partition":%d}`, partition)
-	if set.Strategy != guard.RollingUpdate {
+	if set.Strategy != snapshot.RollingUpdate {
 		strategy = `"type":"RollingUpdate",` + strategy
 	}
 	return `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{` + strategy + `}}}'`
@@ -162,14 +163,14 @@ const claimRunbook = runbook.Address + "a-claim-is-being-deleted"
 
 func retain(volumes []string) Remedy {
 	command := "kubectl patch pv " + strings.Join(volumes, " ") + ` -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`
-	advice := guard.Say("Do not restart it. Retain the volume, and status then shows the next step.")
+	advice := advice.Say("Do not restart it. Retain the volume, and status then shows the next step.")
 	return RetainVolume.With(advice.Run("To retain it", command))
 }
 
 func (c Cluster) rebind(r Row) Remedy {
 	ruling := c.judgeDeletion(deletion.Rebind, r)
 	if ruling.Answer == deletion.Forbidden {
-		return Investigate.With(guard.Say("Do not restart it yet: " + ruling.Why + ". See " + claimRunbook))
+		return Investigate.With(advice.Say("Do not restart it yet: " + ruling.Why + ". See " + claimRunbook))
 	}
 	return RebindVolume.With(advise(ruling, "Its volume is retained.", "To restart it with a new claim for that volume"))
 }

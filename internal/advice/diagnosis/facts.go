@@ -4,25 +4,25 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Facts is the input. All but the Snapshot is optional, because it needs permissions that only a person has.
 type Facts struct {
-	guard.Snapshot
+	snapshot.Snapshot
 	Failures map[string]Failure // by the name of the pod
 	Claims   map[string]Claim   // by the name of the pod
 	Signs    map[string]Signs   // by the name of the pod
 	Runs     map[string]Run     // by the name of the pod
 	// LeaderMisses has the members that fail the probes of the leader.
-	LeaderMisses []guard.ID
+	LeaderMisses []snapshot.ID
 	// Newcomer says why no template would let a new member join in that pod, or else what a replacement risks there.
 	Newcomer func(Row) (_ *Obstacle, caution string)
 	// Hashes lacks the members that gave none. It is nil if none was asked.
-	Hashes map[guard.ID]etcd.Hash
+	Hashes map[snapshot.ID]snapshot.Hash
 	// Changed has the paths of the fields in which the new template differs from the last working one.
 	Changed []string
 	// Note is what an unfinished replacement has recorded. Anything may have happened since.
@@ -40,8 +40,8 @@ type Rollout struct {
 	Prepares  bool   // a Job runs, after which the next pod gets the new template
 	Halted    bool
 	Paused    bool
-	Revert    guard.Advice // how to bring Base back
-	ByKubectl bool         // no deployment tool would undo a change of the template
+	Revert    advice.Advice // how to bring Base back
+	ByKubectl bool          // no deployment tool would undo a change of the template
 
 	// CameUp says that the new pod of the step has been Ready, so that its restart is over.
 	CameUp bool
@@ -82,5 +82,5 @@ type Policy struct{ Gap, Remedy string }
 
 // HasCorruptAlarm says that etcd has noticed a difference between two members.
 func (f Facts) HasCorruptAlarm() bool {
-	return slices.ContainsFunc(f.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmCorrupt })
+	return slices.ContainsFunc(f.Alarms, func(a snapshot.Alarm) bool { return a.Kind == snapshot.AlarmCorrupt })
 }

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Finding is one fault.
@@ -53,9 +54,9 @@ func (c Cluster) Findings() (list []Finding) {
 }
 
 // Notes warn of what is no fault yet, and may become one. Their commands have real names.
-func (c Cluster) Notes() []guard.Advice {
-	notes := []guard.Advice{c.newCANote().For(guard.Subject{Set: c.Set}), c.policyNote()}
-	return lookup.Where(notes, func(note guard.Advice) bool { return note.Text != "" })
+func (c Cluster) Notes() []advice.Advice {
+	notes := []advice.Advice{c.newCANote().For(advice.Subject{Set: c.Set}), c.policyNote()}
+	return lookup.Where(notes, func(note advice.Advice) bool { return note.Text != "" })
 }
 
 func (c Cluster) rank(f Finding) int {
@@ -87,7 +88,7 @@ func (c Cluster) findingOf(r Row) Finding {
 	case len(c.rowsWith(Diverged)) > 0:
 		f.Remedy = Diverged.hint()
 	case cause == Unfinished && r.Claim.State == Unbound:
-		f.Evidence, f.Remedy = r.Claim.String(), SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner."))
+		f.Evidence, f.Remedy = r.Claim.String(), SupplyVolume.With(advice.Say("Supply an empty PersistentVolume, or repair the provisioner."))
 	case cause == Unfinished && r.Serves() && r.Votes(): // what is left needs nothing of the others
 		f.Remedy = replacing(r, cause)
 	default:
@@ -126,7 +127,7 @@ func (c Cluster) judgeNote(r Row) (Cause, string) {
 }
 
 func (c Cluster) unexplainedAlarm() Finding {
-	advice := guard.Say(Alarm.entry().Hint)
+	advice := advice.Say(Alarm.entry().Hint)
 	switch {
 	case c.Hashes == nil:
 		advice = advice.Run("To compare them", "kubectl etcdroll status NAME")
@@ -158,7 +159,7 @@ func (c Cluster) strayFindings() (list []Finding) {
 }
 
 // wayBack is for a member that should run after all. More replicas alone would start it on the latest template, unchecked.
-func wayBack(p guard.Peer, name string) string {
+func wayBack(p snapshot.Peer, name string) string {
 	if isUnstarted(p) {
 		return "If " + name + " should run, see " + runbook.Address + "add-members first."
 	}
@@ -166,8 +167,8 @@ func wayBack(p guard.Peer, name string) string {
 }
 
 // wasOfThisSet says that the member has the address of a pod, as the leader has. Any other may serve somewhere else.
-func (c Cluster) wasOfThisSet(p guard.Peer) bool {
-	domain := func(p guard.Peer) string { return strings.Replace(p.URLs, "//"+hostOf(p), "", 1) }
+func (c Cluster) wasOfThisSet(p snapshot.Peer) bool {
+	domain := func(p snapshot.Peer) string { return strings.Replace(p.URLs, "//"+hostOf(p), "", 1) }
 	return isUnstarted(p) || !c.mayBeOfAnyPod(p) && domain(p) == domain(c.Rows[c.Leader].Entry)
 }
 
@@ -190,7 +191,7 @@ func (c Cluster) outrunLeader() *Finding {
 // tooFewPods finds a StatefulSet that was scaled down further than its members can bear.
 func (c Cluster) tooFewPods() []Finding {
 	for _, r := range c.Rows {
-		voters := len(lookup.Where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) }))
+		voters := len(lookup.Where(r.Member.Peers, func(p snapshot.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) }))
 		// After a restart without a quorum, a member answers nobody. Its log has the voters, and names a pod that it misses.
 		missesPods := !r.Member.Reached && r.isCutOff() && strings.Contains(r.Run.PeerError, "lookup "+c.Set.Name+"-")
 		if missesPods {

@@ -7,21 +7,21 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Row is one pod of the StatefulSet, and what belongs to it.
 type Row struct {
 	Index   int
 	Name    string
-	Pod     guard.Pod
+	Pod     snapshot.Pod
 	Claim   Claim
 	Failure Failure
 	Signs   Signs
 	Run     Run
-	Member  guard.Member // what answers in the pod
-	Entry   guard.Peer   // in the leader's member list; zero if the pod has none
-	Foreign bool         // Member belongs to another cluster than the leader
+	Member  snapshot.Member // what answers in the pod
+	Entry   snapshot.Peer   // in the leader's member list; zero if the pod has none
+	Foreign bool            // Member belongs to another cluster than the leader
 }
 
 // Answers says that the listed member runs in the pod.
@@ -35,14 +35,14 @@ func (r Row) Serves() bool { return r.Answers() && serves(r.Member) }
 // Votes says that the pod's member is a listed voter, whether it runs or not.
 func (r Row) Votes() bool { return r.Entry.ID != 0 && !r.Entry.Learner }
 
-func serves(m guard.Member) bool { return m.Reached && m.Read == guard.Yes }
+func serves(m snapshot.Member) bool { return m.Reached && m.Read == snapshot.Yes }
 
 // Cluster is the join of pods, claims and the member list.
 type Cluster struct {
 	Facts
-	Rows   []Row        // by the index of the pod
-	Strays []guard.Peer // listed members that belong to no pod
-	Leader int          // index of the pod whose member list counts; -1 if there is none
+	Rows   []Row           // by the index of the pod
+	Strays []snapshot.Peer // listed members that belong to no pod
+	Leader int             // index of the pod whose member list counts; -1 if there is none
 }
 
 // Join takes the member list from the leader that most pods follow.
@@ -57,28 +57,28 @@ func Join(f Facts) Cluster {
 	}
 	c.Strays = slices.Clone(f.Member(c.Leader).Peers)
 	// The best evidence comes first. A member that is down gives no ID, and one that has never started has no name.
-	c.match(func(r Row, p guard.Peer) bool { return r.Member.ID == p.ID && !r.Foreign })
-	c.match(func(r Row, p guard.Peer) bool { return r.Name == hostOf(p) })
-	c.match(func(r Row, p guard.Peer) bool { return r.Name == p.Name })
-	c.match(func(r Row, p guard.Peer) bool { return f.Baseline.Members[r.Index] == p.ID })
-	c.match(func(r Row, p guard.Peer) bool { return r.Name == f.Note.Pod && p.URLs == f.Note.PeerURLs })
-	c.match(func(_ Row, p guard.Peer) bool { return c.mayBeOfAnyPod(p) })
+	c.match(func(r Row, p snapshot.Peer) bool { return r.Member.ID == p.ID && !r.Foreign })
+	c.match(func(r Row, p snapshot.Peer) bool { return r.Name == hostOf(p) })
+	c.match(func(r Row, p snapshot.Peer) bool { return r.Name == p.Name })
+	c.match(func(r Row, p snapshot.Peer) bool { return f.Baseline.Members[r.Index] == p.ID })
+	c.match(func(r Row, p snapshot.Peer) bool { return r.Name == f.Note.Pod && p.URLs == f.Note.PeerURLs })
+	c.match(func(_ Row, p snapshot.Peer) bool { return c.mayBeOfAnyPod(p) })
 	return c
 }
 
 // match pairs the rows and entries that are left, where each of the two fits only the other.
-func (c *Cluster) match(fits func(Row, guard.Peer) bool) {
+func (c *Cluster) match(fits func(Row, snapshot.Peer) bool) {
 	for _, p := range slices.Clone(c.Strays) {
 		rows := lookup.Where(c.Rows, func(r Row) bool { return r.Entry.ID == 0 && fits(r, p) })
-		if len(rows) == 1 && len(lookup.Where(c.Strays, func(q guard.Peer) bool { return fits(rows[0], q) })) == 1 {
+		if len(rows) == 1 && len(lookup.Where(c.Strays, func(q snapshot.Peer) bool { return fits(rows[0], q) })) == 1 {
 			c.Rows[rows[0].Index].Entry = p
-			c.Strays = lookup.Where(c.Strays, func(q guard.Peer) bool { return q != p })
+			c.Strays = lookup.Where(c.Strays, func(q snapshot.Peer) bool { return q != p })
 		}
 	}
 }
 
 // mayBeOfAnyPod says that neither the name nor the address of the member is that of a pod, such as etcd-4.
-func (c Cluster) mayBeOfAnyPod(p guard.Peer) bool {
+func (c Cluster) mayBeOfAnyPod(p snapshot.Peer) bool {
 	return !slices.ContainsFunc([]string{p.Name, hostOf(p)}, func(name string) bool {
 		ordinal, isOfSet := strings.CutPrefix(name, c.Set.Name+"-")
 		_, err := strconv.Atoi(ordinal)
@@ -87,19 +87,19 @@ func (c Cluster) mayBeOfAnyPod(p guard.Peer) bool {
 }
 
 // hostOf returns the first label of the host in the first peer URL.
-func hostOf(p guard.Peer) string {
+func hostOf(p snapshot.Peer) string {
 	_, host, _ := strings.Cut(p.URLs, "://")
 	return host[:strings.IndexAny(host+".", ".:,/")]
 }
 
-func mainLeader(s guard.Snapshot) int {
+func mainLeader(s snapshot.Snapshot) int {
 	best, most := -1, 0
 	for i := range s.Pods {
 		m := s.Member(i)
 		if !serves(m) || m.ID != m.Leader || m.Peers == nil {
 			continue
 		}
-		followers := lookup.Where(s.Members, func(o guard.Member) bool { return o.Cluster == m.Cluster && o.Leader == m.ID })
+		followers := lookup.Where(s.Members, func(o snapshot.Member) bool { return o.Cluster == m.Cluster && o.Leader == m.ID })
 		if len(followers) > most {
 			best, most = i, len(followers)
 		}
@@ -118,12 +118,12 @@ func (c Cluster) isForeign(i int) bool {
 		return false
 	}
 	// Two clusters can have one ID: --force-new-cluster keeps it, and equal flags give equal IDs.
-	return m.ID == leader.ID || !slices.ContainsFunc(m.Peers, func(p guard.Peer) bool { return p.ID == leader.ID })
+	return m.ID == leader.ID || !slices.ContainsFunc(m.Peers, func(p snapshot.Peer) bool { return p.ID == leader.ID })
 }
 
 // quorum also counts the pods without a member, so that a removal never makes fewer copies enough.
 func (c Cluster) quorum() int {
-	voters := lookup.Where(c.Member(c.Leader).Peers, func(p guard.Peer) bool { return !p.Learner })
+	voters := lookup.Where(c.Member(c.Leader).Peers, func(p snapshot.Peer) bool { return !p.Learner })
 	return quorum.OfBoth(len(voters), c.Set.Replicas)
 }
 

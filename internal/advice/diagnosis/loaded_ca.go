@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // etcd reads its certificates for each connection, and its CAs only at its start. After a renewal, all files are right,
@@ -78,7 +78,7 @@ func (c Cluster) reloadCA(next Row) Remedy {
 }
 
 // newCANote is for the time in which a rollout can still load the new CA.
-func (c Cluster) newCANote() (note guard.Advice) {
+func (c Cluster) newCANote() (note advice.Advice) {
 	behind := lookup.Where(c.Rows, func(r Row) bool { return r.Signs.NewCA.Source != "" && !r.Pod.Missing() })
 	if len(behind) == 0 || slices.ContainsFunc(c.Rows, c.hasOutdatedCA) {
 		return note
@@ -89,10 +89,10 @@ func (c Cluster) newCANote() (note guard.Advice) {
 	const restart = "The members must load it before the old CA expires."
 	switch isUpdated := func(r Row) bool { return !c.Set.Outdated(r.Pod) }; {
 	case ca.Refusal != "":
-		return guard.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
+		return advice.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
 			"cannot join. First put the old CA beside it, or renew an expired certificate.")
 	case !c.Set.Managed, !slices.ContainsFunc(behind, isUpdated): // a rollout that is under way restarts them anyway
-		return guard.Say(text + restart + " See " + runbook.Address + OutdatedCA.entry().Runbook)
+		return advice.Say(text + restart + " See " + runbook.Address + OutdatedCA.entry().Runbook)
 	}
 	return guardedRestart(text + restart)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file finds members that etcd lists at an address where none answers.
@@ -45,10 +45,10 @@ func (r Row) isListedAtAClosedPort() bool {
 }
 
 // isUnstarted says that the member was added and has never started. etcd lists it without a name.
-func isUnstarted(p guard.Peer) bool { return p.ID != 0 && p.Name == "" && p.URLs != "" }
+func isUnstarted(p snapshot.Peer) bool { return p.ID != 0 && p.Name == "" && p.URLs != "" }
 
 // cannotJoinAs needs etcd's own refusal, because two different URLs can resolve to one address.
-func (r Row) cannotJoinAs(p guard.Peer) bool {
+func (r Row) cannotJoinAs(p snapshot.Peer) bool {
 	advertisesAnother := plainURL.MatchString(r.Signs.PeerURL) && r.Signs.PeerURL != p.URLs
 	return r.Failure.Kind == URLsDiffer && advertisesAnother
 }
@@ -71,12 +71,12 @@ func (c Cluster) wronglyAdded(r Row) *Finding {
 // awaitedVoter finds an added voter without which there is no quorum. If a pod may become that member, the trouble of
 // that pod says more.
 func (c Cluster) awaitedVoter() *Finding {
-	hasNoPod := func(p guard.Peer) bool {
+	hasNoPod := func(p snapshot.Peer) bool {
 		mayBecomeIt := func(r Row) bool { return !r.Member.Reached && !r.cannotJoinAs(p) }
 		return isUnstarted(p) && !slices.ContainsFunc(c.Rows, mayBecomeIt)
 	}
 	for _, r := range c.Rows {
-		voters := lookup.Where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner })
+		voters := lookup.Where(r.Member.Peers, func(p snapshot.Peer) bool { return !p.Learner })
 		awaited := lookup.Where(voters, hasNoPod)
 		isNeeded := len(awaited) > 0 && len(voters)-len(awaited) < quorum.OfList(len(voters))
 		if !c.QuorumLost || !isNeeded {

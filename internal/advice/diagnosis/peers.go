@@ -4,8 +4,9 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file says why a member does not reach its peers.
@@ -23,11 +24,11 @@ func (c Cluster) policyExplains(r Row) bool {
 		return false
 	}
 	// A member that has never joined accepts connections, and answers none.
-	isMute := r.Member.Problem == guard.TimedOut && !r.Member.Reached && AnyAnswers(c.Snapshot)
+	isMute := r.Member.Problem == snapshot.TimedOut && !r.Member.Reached && AnyAnswers(c.Snapshot)
 	hasJoined := r.Run.HasServed || r.Run.HasLeader || WasReady(r.Pod)
 	hasHadTime := c.hasSettled(r) || r.Run.Joining
 	seemsCutOff := r.isCutOff() || isMute && !hasJoined
-	return seemsCutOff && hasHadTime && r.Pod.Trouble == guard.NoTrouble
+	return seemsCutOff && hasHadTime && r.Pod.Trouble == snapshot.NoTrouble
 }
 
 // aloneLostItsPeers says that the others have a leader, and that no error shows a fault that a new pod would meet too.
@@ -37,11 +38,11 @@ func (c Cluster) aloneLostItsPeers(r Row) bool {
 }
 
 // policyNote is for members that still have the connections from before the policy.
-func (c Cluster) policyNote() (note guard.Advice) {
+func (c Cluster) policyNote() (note advice.Advice) {
 	separated := lookup.Where(c.Rows, func(r Row) bool { return r.Signs.Policy.Gap != "" })
 	if len(separated) == 0 || slices.ContainsFunc(separated, c.policyExplains) {
 		return note
 	}
 	policy := separated[len(separated)-1].Signs.Policy
-	return guard.Say(policy.Gap + ". If your network plugin enforces that, a member that restarts is cut off. " + policy.Remedy)
+	return advice.Say(policy.Gap + ". If your network plugin enforces that, a member that restarts is cut off. " + policy.Remedy)
 }

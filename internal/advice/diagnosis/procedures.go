@@ -5,15 +5,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file and deletion.go make each command of the diagnosis that changes something.
 
 func (r Row) restoreLabels() Remedy {
-	return RestoreLabels.With(guard.Say("").Run("To put them back", "kubectl label pod POD --overwrite "+r.Signs.LostLabels))
+	return RestoreLabels.With(advice.Say("").Run("To put them back", "kubectl label pod POD --overwrite "+r.Signs.LostLabels))
 }
 
 // uncordon starts a pod that exists already, on the template that it once got without a check. The gates judge only the
@@ -27,7 +28,7 @@ func (c Cluster) uncordon(r Row) Remedy {
 	case isLatest && isRefused:
 		return c.revert(keep + "is refused. Revert that first, and status then shows the next step.")
 	case isLatest, r.Pod.Revision == c.Set.CurrentRevision, slices.ContainsFunc(c.Rows, runsIt):
-		return UncordonNode.With(guard.Say("").Run("If the work on that node is over", "kubectl uncordon NODE"))
+		return UncordonNode.With(advice.Say("").Run("If the work on that node is over", "kubectl uncordon NODE"))
 	}
 	const unchecked = keep + "no member runs, and that may never have passed."
 	ruling := c.judgeDeletion(deletion.Delete, r)
@@ -56,9 +57,9 @@ func (c Cluster) moreMemory(r Row) Remedy {
 		return strings.HasSuffix(field, "["+r.Failure.Container+"].resources.limits.memory")
 	}
 	if r.Signs.MemoryLimit == 0 && c.Deletion.Pod(r.Name).NeedsNew && slices.ContainsFunc(c.Changed, isLimit) {
-		return RaiseMemory.With(guard.Say("It needs more memory. The latest template has another limit, which it has yet to get."))
+		return RaiseMemory.With(advice.Say("It needs more memory. The latest template has another limit, which it has yet to get."))
 	}
-	advice := guard.Say("Give the container more memory in the template.")
+	advice := advice.Say("Give the container more memory in the template.")
 	if c.Rollout.ByKubectl && r.Signs.MemoryLimit > 0 {
 		const leastMiB = 256
 		limit := fmt.Sprintf("%dMi", max(2*(r.Signs.MemoryLimit>>20), leastMiB))
@@ -73,42 +74,42 @@ func replacing(r Row, cause Cause) Remedy {
 	command := "kubectl etcdroll replace-member NAME " + r.Name
 	switch {
 	case cause == Damaged:
-		return Remedy{guard.Say("").Run(purpose, command), ReplaceMember, DeletesDamagedCopy}
+		return Remedy{advice.Say("").Run(purpose, command), ReplaceMember, DeletesDamagedCopy}
 	case cause == Unfinished && r.Answers():
-		return FinishReplacement.With(guard.Say("").Run("To finish it, which deletes nothing", command))
+		return FinishReplacement.With(advice.Say("").Run("To finish it, which deletes nothing", command))
 	case cause == VolumeLost:
-		return ReplaceMember.With(guard.Say(cause.entry().Hint+" "+unseen).Run("If it is gone for good", command))
+		return ReplaceMember.With(advice.Say(cause.entry().Hint+" "+unseen).Run("If it is gone for good", command))
 	}
-	return ReplaceMember.With(guard.Say(unseen).Run(purpose, command))
+	return ReplaceMember.With(advice.Say(unseen).Run(purpose, command))
 }
 
 func dropNote() Remedy {
-	return DropNote.With(guard.Say("").Run("To drop the note", "kubectl annotate statefulset NAME "+events.AnnotationReplacing+"-"))
+	return DropNote.With(advice.Say("").Run("To drop the note", "kubectl annotate statefulset NAME "+keys.AnnotationReplacing+"-"))
 }
 
 func disarm() Remedy {
-	return DisarmAlarm.With(guard.Say("").Run("To allow writes again", "etcdctl alarm disarm"))
+	return DisarmAlarm.With(advice.Say("").Run("To allow writes again", "etcdctl alarm disarm"))
 }
 
 func promotion(r Row) Remedy {
-	return PromoteLearner.With(guard.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
+	return PromoteLearner.With(advice.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
 }
 
 // removal is for a member on whose vote no quorum rests: a learner, or one that cannot run.
 // While the data is in doubt, its copy may be the one to keep.
-func (c Cluster) removal(p guard.Peer, text, purpose string) Remedy {
+func (c Cluster) removal(p snapshot.Peer, text, purpose string) Remedy {
 	if len(c.rowsWith(Diverged)) > 0 {
 		return Diverged.hint()
 	}
-	return RemoveMember.With(guard.Say(text).Run(purpose, "etcdctl member remove "+p.ID.String()))
+	return RemoveMember.With(advice.Say(text).Run(purpose, "etcdctl member remove "+p.ID.String()))
 }
 
 func (r Row) updateURL(purpose string) Remedy {
 	command := "etcdctl member update " + r.Entry.ID.String() + " --peer-urls=" + r.Signs.PeerURL
-	return UpdatePeerURL.With(guard.Say("").Run(purpose, command))
+	return UpdatePeerURL.With(advice.Say("").Run(purpose, command))
 }
 
 // guardedRestart is for a managed StatefulSet, whose rollout passes the gates.
-func guardedRestart(text string) guard.Advice {
-	return guard.Say(text).Run("For a guarded restart", "kubectl rollout restart statefulset NAME")
+func guardedRestart(text string) advice.Advice {
+	return advice.Say(text).Run("For a guarded restart", "kubectl rollout restart statefulset NAME")
 }

@@ -8,8 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/advice"
 )
 
 func TestEachActionHasItsOwnRisk(t *testing.T) {
@@ -19,7 +18,7 @@ func TestEachActionHasItsOwnRisk(t *testing.T) {
 	}
 	actions := regexp.MustCompile(`Action = "(\w+)"`).FindAllStringSubmatch(string(source), -1)
 	for _, found := range actions {
-		if Action(found[1]).With(guard.Advice{}).Risk == "" {
+		if Action(found[1]).With(advice.Advice{}).Risk == "" {
 			t.Errorf("%s has no risk", found[1])
 		}
 	}
@@ -74,50 +73,5 @@ func TestRepetitionsPushNoWitnessOutOfALog(t *testing.T) {
 	want := []string{"cannot read the key", "slow disk", "no peer: dial 10.0.0.5", "election"}
 	if got := ReadLog(log).LastWords; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
-	}
-}
-
-// Case ET-16 in test/cases.
-func TestAProcedureNeedsItsEvidence(t *testing.T) {
-	lists := func(url string) func(*Facts) {
-		return func(f *Facts) {
-			f.Pods[2], f.Members[2], f.Members[2].ID = f.Pods[1], f.Members[1], 3
-			f.Members[0].Peers = []guard.Peer{
-				{ID: 1, URLs: "http://etcd-0.etcd.db:2380"}, {ID: 2}, {ID: 3}, {ID: 4, Name: "etcd-3", URLs: url},
-			}
-		}
-	}
-	awaitsItsNode := func(f *Facts) {
-		f.Pods[2].Trouble, f.Claims = guard.Unschedulable, map[string]Claim{"etcd-2": {State: NodeCordoned, Node: "node-2"}}
-	}
-	held := func(f *Facts) { f.Pods[2].Terminating, f.Pods[2].HeldBy = true, "example.com/held" }
-	for name, test := range map[string]struct {
-		fault, doubt func(*Facts)
-		action       Action
-	}{
-		"a member that may serve elsewhere": {lists("http://etcd-3.etcd.db:2380"), lists("http://etcd-3.etcd.other:2380"), RemoveMember},
-		"a claim that would go with the pod": {
-			held, func(f *Facts) { f.Snapshot.Claims.Deleted = []guard.DeletedClaim{2: {Name: "data"}} }, RemoveFinalizer,
-		},
-		"a refused template that the next pod would get": {held, func(f *Facts) {
-			f.Set.Strategy, f.Set.UpdateRevision, f.Template.Flags, f.Template.Version = guard.OnDelete, "new", []string{"enable-v2"}, "3.6.16"
-		}, RemoveFinalizer},
-		"a refused template that the waiting pod has": {awaitsItsNode, func(f *Facts) {
-			f.Set.UpdateRevision, f.Pods[2].Revision, f.Template.Flags, f.Template.Version = "new", "new", []string{"enable-v2"}, "3.6.16"
-		}, UncordonNode},
-	} {
-		f := withSilentMember()
-		remedy := func() Remedy {
-			f.Deletion = roll.Observed{Snapshot: f.Snapshot}.DeletionFacts()
-			return append(Join(f).Findings(), Join(f).Troubles()...)[0].Remedy
-		}
-		test.fault(&f)
-		if got := remedy(); got.Action != test.action || got.Command == "" {
-			t.Errorf("%s, without the doubt: %+v", name, got)
-		}
-		test.doubt(&f)
-		if got := remedy(); got.Command != "" {
-			t.Errorf("%s: %+v", name, got)
-		}
 	}
 }

@@ -3,13 +3,13 @@ package diagnosis
 import (
 	"cmp"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Remedy is what a person can do. Its command has the placeholders of guard.Advice.
 type Remedy struct {
-	guard.Advice
+	advice.Advice
 	Action Action
 	Risk   Risk
 }
@@ -93,7 +93,7 @@ var hints = map[Action]Risk{
 }
 
 // With makes a remedy of the advice.
-func (a Action) With(advice guard.Advice) Remedy {
+func (a Action) With(advice advice.Advice) Remedy {
 	return Remedy{advice, a, cmp.Or(Procedures[a], hints[a])}
 }
 

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Replacement says whether the rest of the cluster allows the replacement of one member.
@@ -21,7 +22,7 @@ type Replacement struct {
 	// Doubt says why the keepers may have the worse data, so that a person must choose; "" if nothing suggests it.
 	Doubt string
 	// Settled are the alarms CORRUPT whose cause leaves with the member.
-	Settled []guard.Alarm
+	Settled []snapshot.Alarm
 }
 
 // Obstacle is why a member cannot be replaced now, with the way out.
@@ -35,7 +36,7 @@ func obstacle(remedy Remedy, format string, args ...any) *Obstacle {
 }
 
 // Keeps says that the member is one of the keepers.
-func (p Replacement) Keeps(id guard.ID) bool {
+func (p Replacement) Keeps(id snapshot.ID) bool {
 	return slices.ContainsFunc(p.Keepers, func(r Row) bool { return r.Entry.ID == id })
 }
 
@@ -57,9 +58,9 @@ func (c Cluster) Replacing(index int) (p Replacement) {
 		p.Doubt = "etcd has the alarm CORRUPT, and the damaged member may be one that stays"
 	}
 	if !slices.ContainsFunc(c.Differing(), isOther) {
-		p.Settled = lookup.Where(c.Alarms, func(a guard.Alarm) bool {
+		p.Settled = lookup.Where(c.Alarms, func(a snapshot.Alarm) bool {
 			namesOther := slices.ContainsFunc(others, func(r Row) bool { return r.Votes() && r.Entry.ID == a.Member })
-			return a.Kind == guard.AlarmCorrupt && (!namesOther || p.Keeps(a.Member))
+			return a.Kind == snapshot.AlarmCorrupt && (!namesOther || p.Keeps(a.Member))
 		})
 	}
 	return p
@@ -78,7 +79,7 @@ func (c Cluster) AgainstMove(index int) *Obstacle {
 		}
 	}
 	if len(c.Alarms) > 0 {
-		advice := guard.Say("Deal with that first.").Run("To see how", "kubectl etcdroll status NAME")
+		advice := advice.Say("Deal with that first.").Run("To see how", "kubectl etcdroll status NAME")
 		return obstacle(Investigate.With(advice), "etcd has the alarm %s", c.Alarms[0].Text)
 	}
 	return nil
@@ -86,7 +87,7 @@ func (c Cluster) AgainstMove(index int) *Obstacle {
 
 func (c Cluster) whyNoKeeper(r Row) string {
 	cause, evidence := c.Judge(r)
-	switch lag := guard.Lag(c.Snapshot, r.Member); {
+	switch lag := snapshot.Lag(c.Snapshot, r.Member); {
 	case cause != "":
 		return predicates[cause] + ": " + evidence
 	case r.Pod.Missing():
@@ -115,14 +116,14 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 	case hasTooFewMembers && len(c.rowsWith(Diverged)) > 0:
 		return obstacle(Diverged.hint(), "the pods have different data, and no quorum of them is one cluster")
 	case hasTooFewMembers:
-		advice := guard.Say("Add no voter now: one that does not start can cost the quorum. See " + runbook.Address + "add-members")
+		advice := advice.Say("Add no voter now: one that does not start can cost the quorum. See " + runbook.Address + "add-members")
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
 			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:
-		advice := guard.Say("Keep a member whose data is sound. Otherwise see " + runbook.Address + "restore-a-snapshot")
+		advice := advice.Say("Keep a member whose data is sound. Otherwise see " + runbook.Address + "restore-a-snapshot")
 		return obstacle(RestoreSnapshot.With(advice), "with fewer than three members, the others are no quorum")
 	case c.Leader < 0:
-		advice := guard.Say("").Run("To see why", "kubectl etcdroll status NAME")
+		advice := advice.Say("").Run("To see why", "kubectl etcdroll status NAME")
 		return obstacle(Investigate.With(advice), "no member answers as the leader of a quorum")
 	case len(keepers) >= c.quorum():
 		return nil
@@ -141,7 +142,7 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 }
 
 func (c Cluster) repairFirst(r Row) Remedy {
-	remedy := Investigate.With(guard.Say("").Run("To see all members", "kubectl etcdroll status NAME -o wide"))
+	remedy := Investigate.With(advice.Say("").Run("To see all members", "kubectl etcdroll status NAME -o wide"))
 	if cause, _ := c.Judge(r); cause == "" {
 		for _, f := range lookup.Where(c.Troubles(), func(f Finding) bool { return f.Subject == r.Name }) {
 			remedy = f.Remedy
@@ -164,7 +165,7 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 	}
 	oldPatch := lookup.Where(c.Rows, func(r Row) bool { return r.Serves() && needsAllVoters(r.Member.Version) })
 	for _, r := range others {
-		isWaitedFor := c.Set.Management == guard.OrderedReady && r.Index < index
+		isWaitedFor := c.Set.Management == snapshot.OrderedReady && r.Index < index
 		switch {
 		case r.Entry.Learner:
 			return obstacle(c.settleLearner(r), "%s is a learner, and etcd allows only one by default", r.Name)
@@ -176,7 +177,7 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 			if cause, _ := c.Judge(r); cause != "" && !r.Member.Reached {
 				remedy = c.removal(r.Entry, r.Name+" "+predicates[cause]+".", "To remove its member first")
 			}
-			return obstacle(remedy, "etcd %s adds no member while %s is down", guard.ParseVersion(oldPatch[0].Member.Version), r.Name)
+			return obstacle(remedy, "etcd %s adds no member while %s is down", snapshot.ParseVersion(oldPatch[0].Member.Version), r.Name)
 		}
 	}
 	return nil

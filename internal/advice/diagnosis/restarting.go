@@ -1,12 +1,12 @@
 package diagnosis
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import "github.com/etcdroll/etcdroll/internal/snapshot"
 
 // IsRestarting says that the pod is in an ordinary restart and within its time, so that it is no fault if it is down.
 func (c Cluster) IsRestarting(index int) bool {
 	r := c.Rows[index]
-	isAboutToMove := c.Rollout.Prepares && c.Deletion.Pod(r.Name).IsNext && r.Pod.Trouble == guard.Unschedulable
-	isStuck := r.Pod.Trouble != guard.NoTrouble || r.hasFailed() || r.Signs.NotCreated != ""
+	isAboutToMove := c.Rollout.Prepares && c.Deletion.Pod(r.Name).IsNext && r.Pod.Trouble == snapshot.Unschedulable
+	isStuck := r.Pod.Trouble != snapshot.NoTrouble || r.hasFailed() || r.Signs.NotCreated != ""
 	switch {
 	case isAboutToMove && r.Claim.State == Usable:
 		return true

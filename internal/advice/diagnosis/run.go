@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Run is what the log says of an etcd that runs and does not serve. Until it has joined its peers, etcd answers no
 // client, so nothing else shows whose data it has.
 type Run struct {
-	Cluster   guard.ID // 0 if the log does not say
-	Member    guard.ID
+	Cluster   snapshot.ID // 0 if the log does not say
+	Member    snapshot.ID
 	Revision  int64 // at its start
 	Joining   bool  // it still tries to announce itself to its cluster
 	HasServed bool
@@ -58,7 +58,7 @@ func ReadRun(start, end string) Run {
 }
 
 // MissedPeers returns the members that the writer of the log cannot reach.
-func MissedPeers(log string) (missed []guard.ID) {
+func MissedPeers(log string) (missed []snapshot.ID) {
 	for line := range strings.Lines(log) {
 		if id := firstID(peerField, line); id != 0 && peerLine.MatchString(line) {
 			missed = append(missed, id)
@@ -67,7 +67,7 @@ func MissedPeers(log string) (missed []guard.ID) {
 	return missed
 }
 
-func firstID(field *regexp.Regexp, log string) (id guard.ID) {
+func firstID(field *regexp.Regexp, log string) (id snapshot.ID) {
 	if found := field.FindStringSubmatch(log); found != nil {
 		_ = id.UnmarshalText([]byte(found[1])) // too long an ID matches none
 	}

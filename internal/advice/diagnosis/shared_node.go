@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // QuorumOnOneNode is the code of the finding, and the reason of the Event.
@@ -12,7 +12,7 @@ const QuorumOnOneNode = "QuorumOnOneNode"
 
 // SharedNode puts guard.Snapshot.NodeWithQuorum into words; both are empty if no node holds the quorum. The order of the
 // remedy matters: with the anti-affinity first, a member would find no node.
-func SharedNode(s guard.Snapshot) (what, remedy string) {
+func SharedNode(s snapshot.Snapshot) (what, remedy string) {
 	node := s.NodeWithQuorum()
 	if node == "" {
 		return "", ""

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // stage follows a pod through its life, and names the first stage that fails. Each case needs positive evidence.
@@ -30,15 +31,15 @@ func (c Cluster) stage(r Row) Cause {
 		return CutOff
 	case r.waitsForVolume():
 		return VolumeOutOfReach
-	case r.Pod.Trouble == guard.Unschedulable:
+	case r.Pod.Trouble == snapshot.Unschedulable:
 		return NoNode
-	case r.Signs.Edit != "" && !r.hasLostData() && (r.Pod.Trouble == guard.ImageTrouble || r.hasFailed()):
+	case r.Signs.Edit != "" && !r.hasLostData() && (r.Pod.Trouble == snapshot.ImageTrouble || r.hasFailed()):
 		return Edited
-	case r.Pod.Trouble == guard.ImageTrouble:
+	case r.Pod.Trouble == snapshot.ImageTrouble:
 		return ImageMissing
-	case r.Signs.SetUp != "", r.Pod.Trouble == guard.ConfigTrouble && !r.hasFailed():
+	case r.Signs.SetUp != "", r.Pod.Trouble == snapshot.ConfigTrouble && !r.hasFailed():
 		return SetUpFails
-	case r.hasFailed(), r.Pod.Trouble != guard.NoTrouble:
+	case r.hasFailed(), r.Pod.Trouble != snapshot.NoTrouble:
 		return c.stageOfEnd(r)
 	case c.hangs(r):
 		return Hangs
@@ -74,7 +75,7 @@ func (c Cluster) stageOfEnd(r Row) Cause {
 
 func (c Cluster) majorityIsLost() bool {
 	lost := lookup.Where(c.Rows, func(r Row) bool {
-		wentWithPod := !r.Pod.Exists && c.Template.Data == guard.Ephemeral
+		wentWithPod := !r.Pod.Exists && c.Template.Data == snapshot.Ephemeral
 		return wentWithPod || r.hasLostData() && !c.templateExplains(r)
 	})
 	return c.QuorumLost && len(c.Rows)-len(lost) < c.quorum()
@@ -93,7 +94,7 @@ func (c Cluster) newlyInjected(r Row) []string {
 // awaitedBefore names the lower pod for which Kubernetes holds back one that the quorum lacks, or is "". No Event says so.
 func (c Cluster) awaitedBefore(r Row) string {
 	isUnexplained := !r.Pod.Exists && r.Signs.NotCreated == ""
-	if c.Set.Management != guard.OrderedReady || !c.QuorumLost || !isUnexplained {
+	if c.Set.Management != snapshot.OrderedReady || !c.QuorumLost || !isUnexplained {
 		return ""
 	}
 	first := slices.IndexFunc(c.Rows[:r.Index], func(lower Row) bool { return !lower.Pod.Ready })
@@ -130,11 +131,11 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	case stage == NotCreated && c.awaitedBefore(r) != "":
 		return stage, seeRunbook("The quorum needs this pod, and OrderedReady holds it back.", "recreate-the-statefulset")
 	case stage == NotUp && r.Pod.Terminating && c.Now.Before(r.Pod.StuckAt()):
-		return stage, Investigate.With(guard.Say("Wait until it has stopped, which can take its whole grace period."))
+		return stage, Investigate.With(advice.Say("Wait until it has stopped, which can take its whole grace period."))
 	case stage == NotUp && r.Pod.Terminating:
 		return stage, seeRunbook("If this lasts, check its node.", NodeDown.entry().Runbook)
 	case stage == NoNode && c.Deletion.Pod(r.Name).Stranded:
-		return stage, SupplyNode.With(guard.Say("It needs the new template, or a node that fits the old one."))
+		return stage, SupplyNode.With(advice.Say("It needs the new template, or a node that fits the old one."))
 	case stage == Edited, stage == Injected, stage == Hangs:
 		return stage, c.restart(r, stage)
 	case r.Failure.Kind == DiskFull:
@@ -142,7 +143,7 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	case stage == OutOfMemory:
 		return stage, c.moreMemory(r)
 	case c.policyExplains(r):
-		return stage, RepairNetwork.With(guard.Say(r.Signs.Policy.Remedy))
+		return stage, RepairNetwork.With(advice.Say(r.Signs.Policy.Remedy))
 	case c.mayBeTemplate(r, stage):
 		return stage, c.revert(cmp.Or(starting, stage.entry().Hint) + " The new template may be at fault, because no other pod has tried it.")
 	case starting != "":

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // These match the paths in Facts.Changed.
@@ -56,7 +56,7 @@ func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 
 // onlyNewTemplateFails is false if the pod is merely slow, or if the evidence points away from the template.
 func (c Cluster) onlyNewTemplateFails(r Row) bool {
-	hasStopped := r.hasFailed() || r.Pod.Trouble != guard.NoTrouble || r.Signs.SetUp != ""
+	hasStopped := r.hasFailed() || r.Pod.Trouble != snapshot.NoTrouble || r.Signs.SetUp != ""
 	hadItsPeers := r.Member.Reached && r.isCutOff() && r.Run.HasServed
 	switch {
 	case !hasStopped && !c.Rollout.Halted, hadItsPeers, r.Pod.Terminating:
@@ -95,7 +95,7 @@ func (r Row) isExplainedBy(field string, stage Cause) bool {
 	case SetUpFails:
 		volume := volumeField.FindStringSubmatch(field)
 		isNamed := volume != nil && strings.Contains(r.Signs.SetUp, `"`+volume[1]+`"`)
-		return isNamed || r.Pod.Trouble == guard.ConfigTrouble && objectField.MatchString(field)
+		return isNamed || r.Pod.Trouble == snapshot.ConfigTrouble && objectField.MatchString(field)
 	case OutOfMemory:
 		return r.failsIn(field) && (programField.MatchString(field) || strings.HasSuffix(field, ".limits.memory"))
 	case ProbeFails:
@@ -123,9 +123,9 @@ func (c Cluster) templateExplains(r Row) bool {
 	if c.Set.Outdated(r.Pod) {
 		return false
 	}
-	movesData := slices.ContainsFunc(c.Successors, func(s guard.Successor) bool {
-		return slices.ContainsFunc(s.Conflicts, func(c guard.Conflict) bool {
-			return c.Code == guard.CodeDataMoves || c.Code == guard.CodeValueUnknown
+	movesData := slices.ContainsFunc(c.Successors, func(s snapshot.Successor) bool {
+		return slices.ContainsFunc(s.Conflicts, func(c snapshot.Conflict) bool {
+			return c.Code == snapshot.CodeDataMoves || c.Code == snapshot.CodeValueUnknown
 		})
 	})
 	isProven := slices.ContainsFunc(c.Rows, func(other Row) bool { return other.Serves() && !c.Set.Outdated(other.Pod) })

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // OutlastsTemplate says that a pod of another template would meet the same fault.
@@ -18,12 +19,12 @@ func (c Cause) OutlastsTemplate() bool {
 
 // AnyAnswers says that the silence of a member means something. If no member answers, it is more likely that this
 // machine cannot reach them.
-func AnyAnswers(s guard.Snapshot) bool {
-	return slices.ContainsFunc(s.Members, func(m guard.Member) bool { return m.Reached })
+func AnyAnswers(s snapshot.Snapshot) bool {
+	return slices.ContainsFunc(s.Members, func(m snapshot.Member) bool { return m.Reached })
 }
 
 // WhyDown is "" if nothing shows that the pod or its member is down.
-func WhyDown(s guard.Snapshot, i int) string {
+func WhyDown(s snapshot.Snapshot, i int) string {
 	switch pod, m := s.Pod(i), s.Member(i); {
 	case !pod.Exists:
 		return "does not exist"
@@ -61,7 +62,7 @@ func (c Cluster) Troubles() []Finding {
 		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth)}
 		f.Cause, f.Remedy = c.remedy(r)
 		f.Remedy = c.orNewTemplate(r, f.Cause, f.Remedy)
-		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
+		f.Remedy.Advice = f.Remedy.For(advice.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
 		if c.needsOthersFirst(r, f.Cause) {
 			later = append(later, f)
 		} else {
@@ -77,7 +78,7 @@ func (c Cluster) isDown(r Row) bool {
 
 // needsOthersFirst knows that a replacement needs a quorum, and that many start scripts give up without peers.
 func (c Cluster) needsOthersFirst(r Row, cause Cause) bool {
-	lacksNode := func(other Row) bool { return other.Pod.Trouble == guard.Unschedulable }
+	lacksNode := func(other Row) bool { return other.Pod.Trouble == snapshot.Unschedulable }
 	isHeldBack := func(other Row) bool { return c.awaitedBefore(other) == r.Name }
 	if cause == CutOff {
 		return slices.ContainsFunc(c.Rows, isHeldBack)
@@ -88,9 +89,9 @@ func (c Cluster) needsOthersFirst(r Row, cause Cause) bool {
 // onlySuffers says that the member runs, and is down only because of an alarm or of the others.
 func (c Cluster) onlySuffers(r Row) bool {
 	runs := func(r Row) bool { return r.Member.Reached || r.Run.Joining }
-	outOfSpace := slices.ContainsFunc(c.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	outOfSpace := slices.ContainsFunc(c.Alarms, func(a snapshot.Alarm) bool { return a.Kind == snapshot.AlarmNoSpace })
 	// Under OrderedReady, the others may be missing because this pod is not Ready.
-	holdsOthersBack := !r.Member.Reached && c.Set.Management == guard.OrderedReady && !c.Pod(len(c.Rows)-1).Exists
+	holdsOthersBack := !r.Member.Reached && c.Set.Management == snapshot.OrderedReady && !c.Pod(len(c.Rows)-1).Exists
 	tooFewRun := c.QuorumLost && len(lookup.Where(c.Rows, runs)) < quorum.OfPods(len(c.Rows))
 	return r.Member.Reached && outOfSpace || runs(r) && tooFewRun && !holdsOthersBack
 }
@@ -126,7 +127,7 @@ func (c Cluster) symptom(r Row) string {
 		return "has no leader, and " + r.Signs.Policy.Gap
 	case c.stage(r) == Edited:
 		return state + "; its " + r.Signs.Edit + " differs from that of a pod that works on the same template"
-	case r.Pod.Trouble == guard.ImageTrouble, r.Pod.Trouble == guard.ConfigTrouble && r.Failure.Error == "":
+	case r.Pod.Trouble == snapshot.ImageTrouble, r.Pod.Trouble == snapshot.ConfigTrouble && r.Failure.Error == "":
 	case r.Failure.Kind == ProbeFailed:
 		return "is killed: " + r.Failure.Error
 	case r.Failure.Error != "" && (r.Pod.SidecarFails || r.Failure.IsBesideEtcd):
@@ -144,7 +145,7 @@ func (c Cluster) symptom(r Row) string {
 }
 
 func (r Row) waitsForVolume() bool {
-	return r.Claim.State != Usable && r.Pod.Trouble == guard.Unschedulable
+	return r.Claim.State != Usable && r.Pod.Trouble == snapshot.Unschedulable
 }
 
 func (r Row) isCutOff() bool {
@@ -158,7 +159,7 @@ func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining &&
 
 // IsSilent says that the member cannot be reached, or does not answer in time.
 func (r Row) IsSilent() bool {
-	return !r.Member.Reached && (r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut)
+	return !r.Member.Reached && (r.Member.Problem == snapshot.Unreachable || r.Member.Problem == snapshot.TimedOut)
 }
 
 // settleTime lets an election end, and the peers of a new pod find its address.
@@ -181,7 +182,7 @@ func (c Cluster) hangs(r Row) bool {
 }
 
 // WasReady says that an unready pod has been Ready since etcd last started.
-func WasReady(p guard.Pod) bool {
+func WasReady(p snapshot.Pod) bool {
 	delay := 40 * time.Second // after a restart, the pod can stay Ready until its probe has failed three times
 	if p.FirstRun {
 		delay = time.Second

@@ -14,17 +14,17 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Getter reads one claim from the API server.
 type Getter func(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error)
 
 // Read takes the pods by index, with nil for a missing one. A missing permission is no error.
-func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*corev1.Pod) (guard.Claims, error) {
-	found := guard.Claims{
-		Read: guard.Yes, Deleted: make([]guard.DeletedClaim, len(pods)), Further: make([][]guard.DeletedClaim, len(pods)),
+func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*corev1.Pod) (snapshot.Claims, error) {
+	found := snapshot.Claims{
+		Read: snapshot.Yes, Deleted: make([]snapshot.DeletedClaim, len(pods)), Further: make([][]snapshot.DeletedClaim, len(pods)),
 	}
 	errs := make([]error, len(pods))
 	var all sync.WaitGroup
@@ -32,7 +32,7 @@ func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*core
 		if pod != nil {
 			names := withData(set, pod, i)
 			all.Go(func() {
-				var list []guard.DeletedClaim
+				var list []snapshot.DeletedClaim
 				if list, errs[i] = deleted(ctx, get, pod.Namespace, names); len(list) > 0 {
 					found.Deleted[i], found.Further[i] = list[0], list[1:]
 				}
@@ -41,20 +41,20 @@ func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*core
 	}
 	all.Wait()
 	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
-		found.Read = guard.No
+		found.Read = snapshot.No
 	}
 	return found, safetext.JoinErrors(slices.DeleteFunc(errs, apierrors.IsForbidden)...)
 }
 
 // deleted goes on after an error, because what it does find must still keep the pod.
-func deleted(ctx context.Context, get Getter, namespace string, names []string) (list []guard.DeletedClaim, failure error) {
+func deleted(ctx context.Context, get Getter, namespace string, names []string) (list []snapshot.DeletedClaim, failure error) {
 	for _, name := range names {
 		switch claim, err := get(ctx, namespace, name); {
 		case apierrors.IsNotFound(err): // it has no data left to lose
 		case err != nil:
 			failure = cmp.Or(failure, fmt.Errorf("get persistentvolumeclaim %s/%s: %w", namespace, name, err))
 		case claim.DeletionTimestamp != nil:
-			list = append(list, guard.DeletedClaim{Name: name, Volume: claim.Spec.VolumeName})
+			list = append(list, snapshot.DeletedClaim{Name: name, Volume: claim.Spec.VolumeName})
 		}
 	}
 	return list, failure

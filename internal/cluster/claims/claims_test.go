@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // withThreeClaims mounts the claims data, wal and backup in the folders of their names.
@@ -59,7 +59,7 @@ func TestAClaimThatCannotBeReadIsNotTakenForSound(t *testing.T) {
 	for failure, isError := range map[error]bool{forbidden: false, errors.New("timeout"): true} {
 		get := func(context.Context, string, string) (*corev1.PersistentVolumeClaim, error) { return nil, failure }
 		set, pods := withThreeClaims(corev1.Container{Args: []string{"--data-dir=/data/etcd"}})
-		if found, err := Read(t.Context(), get, set, pods); found.Read != guard.No || (err != nil) != isError {
+		if found, err := Read(t.Context(), get, set, pods); found.Read != snapshot.No || (err != nil) != isError {
 			t.Errorf("%v: %+v, %v", failure, found, err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -59,14 +60,14 @@ func parseConfig(text string) Resolver {
 
 // Resolve asks for the names of the pods under their governing Service. Pods may be nil. It returns no error,
 // because a missing answer is a result too.
-func (r Resolver) Resolve(ctx context.Context, pods []*corev1.Pod) guard.DNS {
+func (r Resolver) Resolve(ctx context.Context, pods []*corev1.Pod) snapshot.DNS {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return r.resolve(ctx, pods)
 }
 
-func (r Resolver) resolve(ctx context.Context, pods []*corev1.Pod) guard.DNS {
-	dns := guard.DNS{Names: make([]guard.Name, len(pods))}
+func (r Resolver) resolve(ctx context.Context, pods []*corev1.Pod) snapshot.DNS {
+	dns := snapshot.DNS{Names: make([]snapshot.Name, len(pods))}
 	ttls := make([]time.Duration, len(pods))
 	var all sync.WaitGroup
 	for i, pod := range pods {
@@ -76,7 +77,7 @@ func (r Resolver) resolve(ctx context.Context, pods []*corev1.Pod) guard.DNS {
 	}
 	all.Wait()
 	// Only a server that knows a pod is the cluster's DNS. The TTLs of any other say nothing.
-	if i := slices.IndexFunc(dns.Names, func(n guard.Name) bool { return n.Current != guard.Unknown }); i >= 0 {
+	if i := slices.IndexFunc(dns.Names, func(n snapshot.Name) bool { return n.Current != snapshot.Unknown }); i >= 0 {
 		// Without the zone's TTL, that of an address matters only if it exceeds what the gate assumes.
 		if zone, seen := r.zoneTTL(ctx, pods[i]), slices.Max(ttls); zone > 0 || seen > guard.AssumedDNSCache {
 			dns.CacheTime = max(zone, seen)
@@ -86,7 +87,7 @@ func (r Resolver) resolve(ctx context.Context, pods []*corev1.Pod) guard.DNS {
 }
 
 // resolvePod compares the answer for the name of the pod with its address.
-func (r Resolver) resolvePod(ctx context.Context, pod *corev1.Pod) (name guard.Name, ttl time.Duration) {
+func (r Resolver) resolvePod(ctx context.Context, pod *corev1.Pod) (name snapshot.Name, ttl time.Duration) {
 	own, err := netip.ParseAddr(pod.Status.PodIP)
 	if err != nil {
 		return name, 0
@@ -107,9 +108,9 @@ func (r Resolver) resolvePod(ctx context.Context, pod *corev1.Pod) (name guard.N
 		}
 		ttl = max(ttl, seconds(record.Header.TTL))
 		if address != own { // also next to the right one: a client may dial the wrong one first
-			name = guard.Name{Current: guard.No, Address: address.String()}
-		} else if name.Current == guard.Unknown {
-			name.Current = guard.Yes
+			name = snapshot.Name{Current: snapshot.No, Address: address.String()}
+		} else if name.Current == snapshot.Unknown {
+			name.Current = snapshot.Yes
 		}
 	}
 	return name, ttl

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // zone is what a name server knows.
@@ -83,15 +83,15 @@ func pod(name, ip string) *corev1.Pod {
 }
 
 // patiently is Resolve without its timeout, which a busy machine can exceed.
-func patiently(t *testing.T, z zone, pods ...*corev1.Pod) guard.DNS {
+func patiently(t *testing.T, z zone, pods ...*corev1.Pod) snapshot.DNS {
 	return z.serve(t).resolve(t.Context(), pods)
 }
 
 func TestEachNameIsComparedWithTheAddressOfItsPod(t *testing.T) {
 	z := zone{addresses: map[string]string{"right": "10.0.0.1", "old": "10.0.0.9", "both": "10.0.0.9 10.0.0.3", "dual": "10.0.0.4 fd00::4"}}
 	got := patiently(t, z, pod("right", "10.0.0.1"), pod("old", "10.0.0.2"), pod("both", "10.0.0.3"), pod("dual", "fd00::4"), pod("unknown", "10.0.0.5"), pod("right", ""), nil)
-	current, old := guard.Name{Current: guard.Yes}, guard.Name{Current: guard.No, Address: "10.0.0.9"}
-	if want := []guard.Name{current, old, old, current, {}, {}, {}}; !reflect.DeepEqual(got.Names, want) {
+	current, old := snapshot.Name{Current: snapshot.Yes}, snapshot.Name{Current: snapshot.No, Address: "10.0.0.9"}
+	if want := []snapshot.Name{current, old, old, current, {}, {}, {}}; !reflect.DeepEqual(got.Names, want) {
 		t.Errorf("%+v", got.Names)
 	}
 }
@@ -123,14 +123,14 @@ func TestTheCacheTimeIsTheFullTTL(t *testing.T) {
 func TestWithoutAUsableAnswerNothingIsKnown(t *testing.T) {
 	etcd, known := pod("etcd-0", "10.0.0.1"), map[string]string{"etcd-0": "10.0.0.1"}
 	_, silent := listen(t)
-	for name, got := range map[string]guard.DNS{
+	for name, got := range map[string]snapshot.DNS{
 		"no pod has a name":       patiently(t, zone{soa: "example.test.", soaTTL: 5}, etcd),
 		"the answer to another":   patiently(t, zone{addresses: known, change: func(m *dnsmessage.Message) { m.ID++ }}, etcd),
 		"a truncated answer":      patiently(t, zone{addresses: known, change: func(m *dnsmessage.Message) { m.Truncated = true }}, etcd),
 		"the queries are dropped": silent.Resolve(t.Context(), []*corev1.Pod{etcd}),
 		"there is no name server": Resolver{}.Resolve(t.Context(), []*corev1.Pod{etcd}),
 	} {
-		if !reflect.DeepEqual(got, guard.DNS{Names: []guard.Name{{}}}) {
+		if !reflect.DeepEqual(got, snapshot.DNS{Names: []snapshot.Name{{}}}) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

@@ -20,10 +20,11 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Credentials are what etcdroll presents to the members. They are read again for each
@@ -63,14 +64,14 @@ type objectReader struct {
 // Invalid makes a problem with the credentials. The message appears in
 // annotations, events and logs, so it must not contain a value from a Secret. Even the
 // common name of a certificate is secret, because etcd can use it as the user name.
-func Invalid(format string, args ...any) *roll.ConfigProblem {
-	return &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: fmt.Sprintf(format, args...)}
+func Invalid(format string, args ...any) *rollout.ConfigProblem {
+	return &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: fmt.Sprintf(format, args...)}
 }
 
 // Read reads the certificates and the password that the settings name. A person
 // must fix a ConfigProblem. An error, such as a timeout of the API server, may go away
 // without help.
-func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *roll.ConfigProblem, error) {
+func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *rollout.ConfigProblem, error) {
 	objects := objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}
 	var c Credentials
 	err := c.readTLS(objects, s, now)
@@ -81,7 +82,7 @@ func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Sett
 }
 
 // WithTLSOf returns the same login with the certificates that other settings name.
-func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *roll.ConfigProblem, error) {
+func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *rollout.ConfigProblem, error) {
 	other := Credentials{Login: c.Login}
 	err := other.readTLS(objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}, s, now)
 	if c.Login.Password != "" {
@@ -90,8 +91,8 @@ func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.Statefu
 	return other.unless(err)
 }
 
-func (c Credentials) unless(err error) (Credentials, *roll.ConfigProblem, error) {
-	if problem, ok := errors.AsType[*roll.ConfigProblem](err); ok {
+func (c Credentials) unless(err error) (Credentials, *rollout.ConfigProblem, error) {
+	if problem, ok := errors.AsType[*rollout.ConfigProblem](err); ok {
 		return Credentials{}, problem, nil
 	}
 	if err != nil {
@@ -232,7 +233,7 @@ func (r objectReader) trustedCAs(refs certificateRefs, s settings.Settings, pair
 	memberCert, _ := s.Etcd.Setting("cert-file")
 	hasMemberCert := s.TLSSecret == "" && s.CertFile == memberCert
 	if hasMemberCert && !s.IsConfigured("tls.caFile") {
-		if why := Verify(pair, cas, now); why != nil {
+		if why := certificates.Verify(pair, cas, now); why != nil {
 			return r.findSigner(refs.Cert, pair, now, signerProblem(refs.Cert, refs.CA, why, now))
 		}
 	}
@@ -240,12 +241,12 @@ func (r objectReader) trustedCAs(refs certificateRefs, s settings.Settings, pair
 }
 
 // signerProblem says why a CA is of no use although it may have signed the certificate. It is nil for a foreign CA.
-func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *roll.ConfigProblem {
+func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *rollout.ConfigProblem {
 	remedy := "issue the certificates again"
 	switch {
 	case err.Error() == (x509.UnknownAuthorityError{}).Error():
 		return nil
-	case IsOutOfDate(err):
+	case certificates.IsOutOfDate(err):
 		remedy = "renew the CA, which etcd loads only at its start (" + runbook.Address + "etcd-has-an-outdated-ca)"
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		// Another CA of the same name gives this error, and so does a signature that Go no longer accepts.
@@ -253,13 +254,13 @@ func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *roll.Conf
 			cert, ca, safetext.Verification(err, now), settings.ConfigKey, remedy).SolvedBy("tls.caFile", "PATH")
 	}
 	problem := Invalid("%s cannot be verified with %s: %s: %s", cert, ca, safetext.Verification(err, now), remedy)
-	problem.Expired = IsOutOfDate(err)
+	problem.Expired = certificates.IsOutOfDate(err)
 	return problem
 }
 
 // findSigner searches for the CA that signed the certificate pair, in the Secret of this
 // certificate. cert says where the certificate is, and problem what is wrong with a CA that was tried before.
-func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now time.Time, problem *roll.ConfigProblem) (*x509.CertPool, podspec.KeyRef, error) {
+func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now time.Time, problem *rollout.ConfigProblem) (*x509.CertPool, podspec.KeyRef, error) {
 	var data map[string][]byte
 	if cert.Kind == "Secret" { // a person who may only edit ConfigMaps must not choose the CA that etcdroll trusts
 		data = r.cache[cert.Object()]
@@ -270,7 +271,7 @@ func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now 
 		if !cas.AppendCertsFromPEM(data[key]) {
 			continue
 		}
-		err := Verify(pair, cas, now)
+		err := certificates.Verify(pair, cas, now)
 		if err == nil {
 			return cas, ca, nil
 		}

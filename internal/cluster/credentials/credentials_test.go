@@ -9,10 +9,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 	"github.com/etcdroll/etcdroll/test/selfsigned"
 )
@@ -20,14 +21,14 @@ import (
 func newTLSCluster(t *testing.T) *observetest.Cluster {
 	t.Helper()
 	cluster := observetest.New(3)
-	cluster.StatefulSet = observetest.StatefulSetWithTLS()
-	cert, key := selfsigned.New(t, "etcd", observetest.Noon.Add(time.Hour))
+	cluster.StatefulSet = fixture.StatefulSetWithTLS()
+	cert, key := selfsigned.New(t, "etcd", fixture.Noon.Add(time.Hour))
 	cluster.Secrets["etcd-tls"] = &corev1.Secret{Data: map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key}}
 	return cluster
 }
 
 // readConfigured reads the credentials as config.yaml says.
-func readConfigured(t *testing.T, cluster *observetest.Cluster, config string) (credentials.Credentials, *roll.ConfigProblem, error) {
+func readConfigured(t *testing.T, cluster *observetest.Cluster, config string) (credentials.Credentials, *rollout.ConfigProblem, error) {
 	t.Helper()
 	s, problem := settings.Configure(cluster.StatefulSet, config, podspec.NoConfigMaps)
 	if problem != nil {
@@ -39,8 +40,8 @@ func readConfigured(t *testing.T, cluster *observetest.Cluster, config string) (
 // The message must say what to correct, but contain no value from a Secret.
 func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 	const password = "s3cr3t-value"
-	expiredCert, expiredKey := selfsigned.New(t, "old-user", observetest.Noon.Add(-time.Minute)) // etcd can use the name of a certificate as the user name
-	_, foreignKey := selfsigned.New(t, "other", observetest.Noon.Add(time.Hour))
+	expiredCert, expiredKey := selfsigned.New(t, "old-user", fixture.Noon.Add(-time.Minute)) // etcd can use the name of a certificate as the user name
+	_, foreignKey := selfsigned.New(t, "other", fixture.Noon.Add(time.Hour))
 	set := func(key string, value []byte) func(*observetest.Cluster) {
 		return func(cluster *observetest.Cluster) { cluster.Secrets["etcd-tls"].Data[key] = value }
 	}
@@ -50,7 +51,7 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 	}{
 		"no secret": {func(cluster *observetest.Cluster) { delete(cluster.Secrets, "etcd-tls") }, ""},
 		"no right": {func(cluster *observetest.Cluster) {
-			cluster.Fails["get secret etcd-tls"] = []error{observetest.Forbidden("secrets")}
+			cluster.Fails["get secret etcd-tls"] = []error{fixture.Forbidden("secrets")}
 		}, ""},
 		"missing key":  {func(cluster *observetest.Cluster) { delete(cluster.Secrets["etcd-tls"].Data, "tls.key") }, ""},
 		"empty key":    {set("tls.crt", nil), ""},
@@ -69,13 +70,13 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 		"named secret": {func(cluster *observetest.Cluster) {}, "tls: {secretName: other}"},
 		"bad name":     {func(cluster *observetest.Cluster) {}, "tls: {secretName: ../x}"},
 		"no password": {func(cluster *observetest.Cluster) {
-			cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root"), "old-password": []byte(password), "new-password": []byte(password)})
+			cluster.Secrets["user"] = fixture.OwnSecret(map[string][]byte{"username": []byte("root"), "old-password": []byte(password), "new-password": []byte(password)})
 		}, "auth: {secretName: user}"},
 	} {
 		cluster := newTLSCluster(t)
 		c.change(cluster)
 		_, problem, err := readConfigured(t, cluster, c.config)
-		if problem == nil || err != nil || problem.Reason != roll.ReasonCredentialsInvalid {
+		if problem == nil || err != nil || problem.Reason != rollout.ReasonCredentialsInvalid {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
 		}
@@ -91,8 +92,8 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 // It says nothing about the members, so it must hold no drain.
 func TestAnExpiredCertificateThatOnlyEtcdrollUsesIsNoneOfThePods(t *testing.T) {
 	cluster := newTLSCluster(t)
-	cert, key := selfsigned.New(t, "ops", observetest.Noon.Add(-time.Minute))
-	cluster.Secrets["own"] = observetest.OwnSecret(map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": cert})
+	cert, key := selfsigned.New(t, "ops", fixture.Noon.Add(-time.Minute))
+	cluster.Secrets["own"] = fixture.OwnSecret(map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": cert})
 	_, problem, _ := readConfigured(t, cluster, "tls: {secretName: own}")
 	if problem == nil || !strings.Contains(problem.Message, "is valid from") || problem.Expired {
 		t.Errorf("%#v", problem)
@@ -111,7 +112,7 @@ func TestAFailedRequestForASecretIsNoInvalidCredential(t *testing.T) {
 // Line breaks at the end are removed, because many editors add them.
 func TestUserAndPasswordComeFromTheSecret(t *testing.T) {
 	cluster := observetest.New(3)
-	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root\n"), "password": []byte("pa ss\n")})
+	cluster.Secrets["user"] = fixture.OwnSecret(map[string][]byte{"username": []byte("root\n"), "password": []byte("pa ss\n")})
 	c, problem, err := readConfigured(t, cluster, "auth: {secretName: user}")
 	if problem != nil || err != nil || c.Login.User != "root" || c.Login.Password != "pa ss" || c.TLS != nil {
 		t.Errorf("%+v, %v, %v", c, problem, err)
@@ -152,12 +153,12 @@ func TestThePasswordOfTheUserRootIsTakenFromTheSecretOfTheChart(t *testing.T) {
 // config.yaml names another Secret with a certificate, but without the CA.
 func TestAClientCertificateNeedsNoCAInItsSecret(t *testing.T) {
 	cluster := newTLSCluster(t)
-	cert, key := selfsigned.New(t, "root", observetest.Noon.Add(time.Hour))
+	cert, key := selfsigned.New(t, "root", fixture.Noon.Add(time.Hour))
 	for name, data := range map[string]map[string][]byte{
 		"tls.crt":  {"tls.crt": cert, "tls.key": key},
 		"root.pem": {"root.pem": cert, "root-key.pem": key},
 	} {
-		cluster.Secrets["client"] = observetest.OwnSecret(data)
+		cluster.Secrets["client"] = fixture.OwnSecret(data)
 		c, problem, err := readConfigured(t, cluster, "tls: {secretName: client}")
 		if problem != nil || err != nil || !golden.Matches(t, name, strings.Join(c.Origins, "\n")) {
 			t.Errorf("%s: %s, %v, %v", name, c.Origins, problem, err)
@@ -168,8 +169,8 @@ func TestAClientCertificateNeedsNoCAInItsSecret(t *testing.T) {
 // This etcd does not check its clients, so its settings name no CA. etcdroll then looks in the Secret
 // for the certificate that signed tls.crt.
 func TestTheCAIsFoundInTheSecretOfTheCertificate(t *testing.T) {
-	selfSigned, key := selfsigned.New(t, "etcd", observetest.Noon.Add(time.Hour))
-	unrelated, _ := selfsigned.New(t, "other", observetest.Noon.Add(time.Hour))
+	selfSigned, key := selfsigned.New(t, "etcd", fixture.Noon.Add(time.Hour))
+	unrelated, _ := selfsigned.New(t, "other", fixture.Noon.Add(time.Hour))
 	for name, c := range map[string]struct {
 		data map[string][]byte
 		ca   string // the key that has the CA

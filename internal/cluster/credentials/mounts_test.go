@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/test/golden"
 	"github.com/etcdroll/etcdroll/test/selfsigned"
 )
@@ -14,7 +14,7 @@ import (
 // Each case mounts the certificates in another way. etcd always finds them as ca.crt, tls.crt and
 // tls.key in /etc/etcd/tls.
 func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
-	cert, key := selfsigned.New(t, "etcd", observetest.Noon.Add(time.Hour))
+	cert, key := selfsigned.New(t, "etcd", fixture.Noon.Add(time.Hour))
 	data := map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key, "odd-ca": cert, "odd-cert": cert, "odd-key": key}
 	secret := func(items ...corev1.KeyToPath) corev1.VolumeSource {
 		return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-tls", Items: items}}

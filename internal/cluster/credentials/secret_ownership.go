@@ -10,9 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // FieldManager is the field manager for what a person sets for etcdroll. Flux would undo a change under
@@ -29,7 +29,7 @@ func belongsTo(secret *corev1.Secret, set *appsv1.StatefulSet) bool {
 // allowedSets returns the StatefulSets that may use the Secret or the CronJob according to its annotation.
 func allowedSets(object metav1.Object) []string {
 	var names []string
-	for name := range strings.SplitSeq(object.GetAnnotations()[events.AnnotationStatefulSet], ",") {
+	for name := range strings.SplitSeq(object.GetAnnotations()[keys.AnnotationStatefulSet], ",") {
 		if name = strings.TrimSpace(name); len(validation.IsDNS1123Subdomain(name)) == 0 {
 			names = append(names, name)
 		}
@@ -39,12 +39,12 @@ func allowedSets(object metav1.Object) []string {
 
 // ForeignSecret returns a problem if the Secret does not belong to the StatefulSet. The
 // message has the command with which the owner of the Secret can allow its use.
-func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigProblem {
+func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *rollout.ConfigProblem {
 	if belongsTo(secret, set) {
 		return nil
 	}
 	command := allowCommand("secret", secret, set)
-	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
+	return &rollout.ConfigProblem{Reason: rollout.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
 		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
 		secret.Name, set.Name, command)}
 }
@@ -53,5 +53,5 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 func allowCommand(kind string, object metav1.Object, set *appsv1.StatefulSet) string {
 	names := strings.Join(append(allowedSets(object), set.Name), ",") // other StatefulSets may still use the object
 	return fmt.Sprintf("kubectl -n %s annotate %s %s --overwrite %s=%s --field-manager=%s",
-		set.Namespace, kind, object.GetName(), events.AnnotationStatefulSet, names, FieldManager)
+		set.Namespace, kind, object.GetName(), keys.AnnotationStatefulSet, names, FieldManager)
 }

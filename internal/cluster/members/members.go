@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // API sends requests to the etcd members. probe.Prober implements it.
 type API interface {
 	Probe(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) etcd.Reading
-	MoveLeader(ctx context.Context, leader etcd.Endpoint, login etcd.Credentials, to guard.ID) error
-	Leads(ctx context.Context, e etcd.Endpoint, login etcd.Credentials) guard.Answer
+	MoveLeader(ctx context.Context, leader etcd.Endpoint, login etcd.Credentials, to snapshot.ID) error
+	Leads(ctx context.Context, e etcd.Endpoint, login etcd.Credentials) snapshot.Answer
 }
 
 // Connection has the addresses of the members, and the credentials for them. The zero value reaches no member.
@@ -37,7 +37,7 @@ func (c Connection) reaches(index int) bool {
 const silentMemberTimeout = 300 * time.Millisecond
 
 // MayNeedMove asks the member at this index whether it leads. before is its last answer.
-func (c Connection) MayNeedMove(ctx context.Context, index int, before guard.Member) bool {
+func (c Connection) MayNeedMove(ctx context.Context, index int, before snapshot.Member) bool {
 	if !c.reaches(index) {
 		return true // the member was never asked
 	}
@@ -47,16 +47,16 @@ func (c Connection) MayNeedMove(ctx context.Context, index int, before guard.Mem
 		defer cancel()
 	}
 	switch c.API.Leads(ctx, c.Endpoints[index], c.Login) {
-	case guard.Yes:
+	case snapshot.Yes:
 		return !before.CannotMoveLeadership() // a leader as old as this hands over by itself when it stops
-	case guard.No:
+	case snapshot.No:
 		return false
 	}
 	return before.Reached
 }
 
 // MoveLeader asks the member at this index to transfer the leadership.
-func (c Connection) MoveLeader(ctx context.Context, index int, to guard.ID) error {
+func (c Connection) MoveLeader(ctx context.Context, index int, to snapshot.ID) error {
 	if !c.reaches(index) {
 		return fmt.Errorf("move leader: the member at index %d has no address", index)
 	}

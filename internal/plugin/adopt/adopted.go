@@ -5,20 +5,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // nextSteps says what to do after the adoption.
 func (f adoptFacts) nextSteps() []string {
-	metadata := fmt.Sprintf("the label %s: \"true\"", events.LabelManaged)
+	metadata := fmt.Sprintf("the label %s: \"true\"", keys.LabelManaged)
 	if name := f.change.configName; name != "" {
-		metadata += fmt.Sprintf(" and the annotation %s: %s", events.AnnotationConfig, name)
+		metadata += fmt.Sprintf(" and the annotation %s: %s", keys.AnnotationConfig, name)
 	}
 	manifest := "add " + metadata + " to your manifest"
-	if f.observed.Set.Strategy != guard.OnDelete { // the API server refuses a partition there
+	if f.observed.Set.Strategy != snapshot.OnDelete { // the API server refuses a partition there
 		manifest += ". Set its partition to the replicas, and let Argo CD or Flux ignore that field"
 	}
 	return []string{manifest, "to see a rollout, run: " + f.pluginCommand("status")}

@@ -9,12 +9,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // adoption is the work on one StatefulSet in a cluster. It can take several attempts, and prints one report.
@@ -93,11 +93,11 @@ func (a *adoption) print() error {
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
 // depend on the checks: Flux would also remove the label of a StatefulSet that is not healthy.
 func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*appsv1.StatefulSet, []check.Finding, error) {
-	keys := strings.Join(plugin.KeysThatFluxRemoves(set), ", ")
-	if keys == "" || !events.IsManaged(set.Labels) {
+	names := strings.Join(plugin.KeysThatFluxRemoves(set), ", ")
+	if names == "" || !keys.IsManaged(set.Labels) {
 		return set, nil, nil
 	}
-	moves := fmt.Sprintf("%s to the field manager %s, so that Flux does not remove them. No value changes", keys, plugin.FieldManager)
+	moves := fmt.Sprintf("%s to the field manager %s, so that Flux does not remove them. No value changes", names, plugin.FieldManager)
 	if o.dryRun != "none" {
 		return set, []check.Finding{{Severity: check.Note, Code: "OldFieldManager", What: "without --dry-run, this command moves " + moves}}, nil
 	}
@@ -108,11 +108,11 @@ func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *
 // optionalParts says what the installation lacks for the settings, and for a bad day.
 func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
 	in := facts.installation
-	if in.Found == guard.No {
+	if in.Found == snapshot.No {
 		return nil
 	}
 	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.NoteAbout(in.Protections(ctx))...)
-	if facts.observed.Set.Strategy == guard.OnDelete { // checkRights demands the right to delete pods
+	if facts.observed.Set.Strategy == snapshot.OnDelete { // checkRights demands the right to delete pods
 		return append(notes, in.OnDeleteNotes(ctx)...)
 	}
 	return notes

@@ -11,9 +11,9 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 )
 
 // checkMemberCertificate reports a certificate of the members that etcdroll would refuse. Without -f, the connection
@@ -37,7 +37,7 @@ func checkMemberCertificate(facts adoptFacts) []check.Finding {
 		}
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
 	}
-	if err := credentials.VerifyChain(chain, config.RootCAs, time.Now(), x509.ExtKeyUsageServerAuth); err != nil {
+	if err := certificates.VerifyChain(chain, config.RootCAs, time.Now(), x509.ExtKeyUsageServerAuth); err != nil {
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid",
 			What:   refused + safetext.Verification(err, time.Now()),
 			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + settings.ConfigKey}}
@@ -64,7 +64,7 @@ func checkClientCertificate(facts adoptFacts) []check.Finding {
 	if err != nil {
 		return nil
 	}
-	if err = credentials.Verify(client, trusted, o.Now); err == nil {
+	if err = certificates.Verify(client, trusted, o.Now); err == nil {
 		return nil
 	}
 	found := check.Finding{Severity: check.Stop, Code: "ClientCertificateUntrusted", Remedy: useAnother,

@@ -16,10 +16,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // adoptChange is what adopt writes to adopt a StatefulSet. It never lowers the partition.
@@ -36,7 +36,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 	metadata := map[string]any{
 		"resourceVersion": set.ResourceVersion, // if the StatefulSet is scaled meanwhile, the partition would be wrong
 		"uid":             set.UID,
-		"labels":          map[string]string{events.LabelManaged: "true"},
+		"labels":          map[string]string{keys.LabelManaged: "true"},
 	}
 	// In JSON, no descriptions are [] and not null.
 	c := &adoptChange{patch: map[string]any{"metadata": metadata}, configName: o.configMap, descriptions: []string{}}
@@ -62,14 +62,14 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		}
 		describe("ConfigMap %s with key %s", c.configName, settings.ConfigKey)
 	}
-	if !events.IsManaged(set.Labels) {
-		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
+	if !keys.IsManaged(set.Labels) {
+		describe("label %s: %q -> \"true\"", keys.LabelManaged, set.Labels[keys.LabelManaged])
 	}
 	if c.configName != "" {
-		annotate(events.AnnotationConfig, c.configName)
+		annotate(keys.AnnotationConfig, c.configName)
 	}
 	if o.adoptPaused {
-		annotate(events.AnnotationPaused, "true")
+		annotate(keys.AnnotationPaused, "true")
 	}
 	// With a partition as high as the number of replicas, Kubernetes replaces no pod until etcdroll lowers the partition.
 	if current := plugin.ReadSet(set); current.Unlocked() {

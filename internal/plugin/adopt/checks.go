@@ -11,12 +11,14 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -59,9 +61,9 @@ func checkFlux(facts adoptFacts, findings []check.Finding) []check.Finding {
 
 // configIsUnreadable reports whether the StatefulSet names a config.yaml that is missing or invalid.
 func (f adoptFacts) configIsUnreadable() bool {
-	_, named := f.observed.Object.Annotations[events.AnnotationConfig]
+	_, named := f.observed.Object.Annotations[keys.AnnotationConfig]
 	problem := f.observed.ConfigProblem
-	return named && problem != nil && problem.Reason == roll.ReasonConfigInvalid && (f.configText == "" || !settings.IsReadable(f.configText))
+	return named && problem != nil && problem.Reason == rollout.ReasonConfigInvalid && (f.configText == "" || !settings.IsReadable(f.configText))
 }
 
 // kubectl returns a kubectl command for the namespace of the StatefulSet.
@@ -85,15 +87,15 @@ func (f adoptFacts) askAdministrator() string {
 // checkInstallation reports that etcdroll is not installed for the namespace, does not run, or lacks a right.
 func checkInstallation(facts adoptFacts) (list []check.Finding) {
 	switch in := facts.installation; {
-	case in == nil && facts.observed.Set.Strategy == guard.OnDelete:
+	case in == nil && facts.observed.Set.Strategy == snapshot.OnDelete:
 		return []check.Finding{{Severity: check.Note, Code: "RightNeeded",
 			What:   "etcdroll needs the permission to delete pods, because the update strategy is OnDelete",
 			Remedy: "install it with the chart value deletePods"}}
 	case in == nil: // manifests do not show the installation
 		return nil
-	case in.Found == guard.Yes:
+	case in.Found == snapshot.Yes:
 		list = in.NotRunning()
-	case in.Found == guard.No:
+	case in.Found == snapshot.No:
 		list = []check.Finding{in.NotInstalled()}
 	default:
 		list = []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no permission to see whether etcdroll runs in namespace %s", in.Namespace),
@@ -109,7 +111,7 @@ func (f adoptFacts) neededRights() []install.Right {
 	for _, secret := range f.secrets {
 		list = append(list, install.Right{Verb: "get", Resource: "secrets", Name: secret})
 	}
-	if f.observed.Set.Strategy == guard.OnDelete { // Kubernetes then replaces a pod only after etcdroll has deleted it
+	if f.observed.Set.Strategy == snapshot.OnDelete { // Kubernetes then replaces a pod only after etcdroll has deleted it
 		list = append(list, install.Right{Verb: "delete", Resource: "pods"})
 	}
 	return list
@@ -124,8 +126,8 @@ func checkRights(facts adoptFacts) []check.Finding {
 			what, value = "read Secret "+r.Name, "secrets"
 		}
 		switch {
-		case r.Allowed == guard.Yes:
-		case r.Allowed == guard.No || facts.installation.Found == guard.No: // a new installation lacks the right too
+		case r.Allowed == snapshot.Yes:
+		case r.Allowed == snapshot.No || facts.installation.Found == snapshot.No: // a new installation lacks the right too
 			list = append(list, check.Finding{Severity: check.Stop, Code: "RightMissing", What: fmt.Sprintf("etcdroll has no permission to %s, which this StatefulSet needs", what),
 				Remedy: "give etcdroll this permission with the chart value " + value + ", or with the commands", Commands: facts.grantCommands(r)})
 		default:
@@ -153,31 +155,31 @@ func (f adoptFacts) grantCommands(r install.Right) []string {
 func checkSupported(facts adoptFacts) []check.Finding {
 	var list []check.Finding
 	set := facts.observed.Set
-	gate := guard.JudgeGate(guard.StatefulSetSupported, facts.observed.Snapshot, guard.HealthOnly)
+	gate := guard.JudgeGate(guard.StatefulSetSupported, facts.observed.Snapshot, snapshot.HealthOnly)
 	if !gate.Passed {
-		unsupported := check.Finding{Severity: check.Stop, Code: "StatefulSetSupported", What: "etcdroll cannot update this kind of StatefulSet: " + gate.Measured + " (needed: " + gate.Threshold + ")", Remedy: roll.Explain(roll.ReasonStatefulSetUnsupported).Remedy}
+		unsupported := check.Finding{Severity: check.Stop, Code: "StatefulSetSupported", What: "etcdroll cannot update this kind of StatefulSet: " + gate.Measured + " (needed: " + gate.Threshold + ")", Remedy: roll.Explain(rollout.ReasonStatefulSetUnsupported).Remedy}
 		// A command can correct only maxUnavailable. The other settings need a decision of the user.
 		corrected := facts.observed.Snapshot
 		corrected.Set.MaxUnavailable = 1
-		if guard.JudgeGate(guard.StatefulSetSupported, corrected, guard.HealthOnly).Passed {
+		if guard.JudgeGate(guard.StatefulSetSupported, corrected, snapshot.HealthOnly).Passed {
 			unsupported.Commands = []string{facts.kubectlPatch("statefulset", facts.set.Name, `{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":null}}}}`)}
 		}
 		list = append(list, unsupported)
 	}
-	version := guard.ParseVersion(facts.observed.Template.Version)
+	version := snapshot.ParseVersion(facts.observed.Template.Version)
 	if version.Known() && version.Major < 3 {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "VersionTooOld", What: "etcd " + version.String() + " lacks the v3 API, which etcdroll uses", Remedy: "upgrade the cluster to etcd 3 first"})
 	}
-	newMember := guard.Member{Version: facts.observed.Template.Version}
-	if version.Major == 3 && newMember.CannotMoveLeadership() || slices.ContainsFunc(facts.observed.Members, guard.Member.CannotMoveLeadership) {
+	newMember := snapshot.Member{Version: facts.observed.Template.Version}
+	if version.Major == 3 && newMember.CannotMoveLeadership() || slices.ContainsFunc(facts.observed.Members, snapshot.Member.CannotMoveLeadership) {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "NoLeaderMove", What: "etcdroll must restart the leader without moving the leadership first, because etcd has no call for this before version 3.3. Writes can pause for an election",
 			Remedy: facts.afterAdoption("upgrade to etcd 3.3, one minor version at a time")})
 	}
-	if set.Management == guard.Parallel {
+	if set.Management == snapshot.Parallel {
 		list = append(list, check.Finding{Severity: check.Note, Code: "ParallelPodManagement", What: "never lower the partition by hand. Kubernetes could then replace several pods at once, because podManagementPolicy is Parallel"})
 	}
-	if _, has := facts.set.Spec.Template.Labels[events.LabelManaged]; has {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInTemplate", What: "the pod template has the label " + events.LabelManaged,
+	if _, has := facts.set.Spec.Template.Labels[keys.LabelManaged]; has {
+		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInTemplate", What: "the pod template has the label " + keys.LabelManaged,
 			Remedy: facts.removeLabelFromTemplate()})
 	}
 	return list
@@ -192,7 +194,7 @@ func (f adoptFacts) removeLabelFromTemplate() string {
 
 func (f adoptFacts) selectorNeedsLabel() bool {
 	others := maps.Clone(f.set.Spec.Template.Labels)
-	delete(others, events.LabelManaged)
+	delete(others, keys.LabelManaged)
 	selector, err := metav1.LabelSelectorAsSelector(f.set.Spec.Selector)
 	return err == nil && !selector.Matches(labels.Set(others))
 }
@@ -218,7 +220,7 @@ func (f adoptFacts) missingConfigMaps() []string {
 
 // dataDirNeedsConfigMap reports whether only a ConfigMap that is not in the files can say where etcd has its data.
 func (f adoptFacts) dataDirNeedsConfigMap() bool {
-	return len(f.missingConfigMaps()) > 0 && f.observed.Template.Data == guard.StorageUnknown && !f.observed.Limits.AllowEphemeral
+	return len(f.missingConfigMaps()) > 0 && f.observed.Template.Data == snapshot.StorageUnknown && !f.observed.Limits.AllowEphemeral
 }
 
 // checkMissingFiles names the objects that adopt needs for some checks. Usually this is only a note, because
@@ -249,7 +251,7 @@ func checkConfiguration(facts adoptFacts) []check.Finding {
 		list = append(list, facts.configFinding(problem))
 	}
 	problem := facts.observed.ConfigProblem
-	isAboutSecret := problem != nil && problem.Reason == roll.ReasonCredentialsInvalid
+	isAboutSecret := problem != nil && problem.Reason == rollout.ReasonCredentialsInvalid
 	switch {
 	case problem == nil, isAboutSecret && facts.lacksFiles(): // checkMissingFiles names the missing Secret
 		return list
@@ -261,7 +263,7 @@ func checkConfiguration(facts adoptFacts) []check.Finding {
 
 // howToConfigure says how to create a config.yaml with the setting. It is empty if there is one already, or if no
 // setting helps.
-func (f adoptFacts) howToConfigure(setting guard.Setting) string {
+func (f adoptFacts) howToConfigure(setting snapshot.Setting) string {
 	if f.configMap != "" || setting.Key == "" {
 		return ""
 	}
@@ -269,8 +271,8 @@ func (f adoptFacts) howToConfigure(setting guard.Setting) string {
 }
 
 // configFinding converts a problem with the settings or a Secret, and adds the remedy.
-func (f adoptFacts) configFinding(problem *roll.ConfigProblem) check.Finding {
-	found := check.Finding{Severity: check.Stop, Code: guard.Code(problem.Reason), Setting: problem.Setting,
+func (f adoptFacts) configFinding(problem *rollout.ConfigProblem) check.Finding {
+	found := check.Finding{Severity: check.Stop, Code: snapshot.Code(problem.Reason), Setting: problem.Setting,
 		What:   f.flags.InMessage(problem.Message),
 		Remedy: strings.TrimSpace(roll.Explain(problem.Reason).Remedy + " " + f.howToConfigure(problem.Setting))}
 	// The command allows etcdroll to use a Secret. Print it with the others only if the user chose this config.yaml.
@@ -332,24 +334,24 @@ func checkNotes(facts adoptFacts) (list []check.Finding) {
 
 // checkPause reports a pause that the user may have forgotten. With --paused, the user wants it.
 func checkPause(facts adoptFacts) []check.Finding {
-	if facts.options.adoptPaused || !events.IsPaused(facts.set.Annotations) {
+	if facts.options.adoptPaused || !keys.IsPaused(facts.set.Annotations) {
 		return nil
 	}
 	if facts.isAdoptedAndPaused() {
 		return []check.Finding{{Severity: check.Note, Code: "Paused", What: "it is paused. To continue, run: " + facts.pluginCommand("resume")}}
 	}
-	return []check.Finding{{Severity: check.Stop, Code: "Paused", What: "the annotation " + events.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",
-		Commands: []string{facts.kubectl("annotate statefulset %s %s-", facts.set.Name, events.AnnotationPaused)}}}
+	return []check.Finding{{Severity: check.Stop, Code: "Paused", What: "the annotation " + keys.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",
+		Commands: []string{facts.kubectl("annotate statefulset %s %s-", facts.set.Name, keys.AnnotationPaused)}}}
 }
 
 func (f adoptFacts) isAdoptedAndPaused() bool {
-	return !f.fromManifest && events.IsManaged(f.set.Labels) && events.IsPaused(f.set.Annotations)
+	return !f.fromManifest && keys.IsManaged(f.set.Labels) && keys.IsPaused(f.set.Annotations)
 }
 
 // checkBudget recommends a PodDisruptionBudget if there is none, and warns if a pod has several.
 func checkBudget(facts adoptFacts) []check.Finding {
 	budget := facts.observed.Budget
-	if budget.Read != guard.Yes {
+	if budget.Read != snapshot.Yes {
 		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no permission to see whether a PodDisruptionBudget selects the pods"}}
 	}
 	if why := budget.WhyEvictionsFail(); why != "" {

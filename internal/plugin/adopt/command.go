@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // adoptOptions are the flags of kubectl etcdroll adopt.
@@ -50,7 +50,7 @@ Exit codes:
 		Example: `  kubectl etcdroll adopt etcd -n prod
   kubectl etcdroll adopt etcd -n prod --dry-run=server
   helm template etcd ./chart | kubectl etcdroll adopt -f -`,
-		Args: o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(events.LabelManaged + "!=true"),
+		Args: o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(keys.LabelManaged + "!=true"),
 		RunE: func(command *cobra.Command, args []string) error {
 			if len(o.source.Files) > 0 {
 				return o.judgeManifests(command.Context())

@@ -9,12 +9,12 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // checkDowntime reports a cluster of one or two members, because it has no quorum while one
@@ -29,7 +29,7 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Warn, Code: "DowntimeAllowed", What: what + " (allowDowntime is set)"}}
 	}
 	const grow = "run three members (" + runbook.Address + "add-members). "
-	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what,
+	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: snapshot.Setting{Key: "allowDowntime", Value: "true"}, What: what,
 		Remedy: grow + "Or accept the interruption, and write allowDowntime: true into the " + settings.ConfigKey + " of etcdroll"}
 	if !facts.configNeedsPerson() {
 		found.Commands = facts.allowDowntimeCommands()
@@ -37,7 +37,7 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 	if facts.fromManifest {
 		configMap := cmp.Or(facts.configMap, defaultConfigName(facts.set))
 		found.Remedy = grow + fmt.Sprintf("Or accept the interruption: write allowDowntime: true into the key %[2]s of ConfigMap %[1]s, and give the StatefulSet the annotation %[3]s: %[4]s",
-			configMap, settings.ConfigKey, events.AnnotationConfig, configMap)
+			configMap, settings.ConfigKey, keys.AnnotationConfig, configMap)
 	}
 	return []check.Finding{found}
 }
@@ -47,7 +47,7 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 func (f adoptFacts) configNeedsPerson() bool {
 	// The caller has found that downtime is not allowed. So if config.yaml has the setting, it is false.
 	forbidsDowntime := f.observed.Settings.IsConfigured("allowDowntime")
-	return forbidsDowntime || f.observed.ConfigProblem != nil && f.observed.ConfigProblem.Reason == roll.ReasonConfigInvalid
+	return forbidsDowntime || f.observed.ConfigProblem != nil && f.observed.ConfigProblem.Reason == rollout.ReasonConfigInvalid
 }
 
 const allowDowntime = "allowDowntime: true"

@@ -5,14 +5,14 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // checkWebhook warns if the webhook for evictions is installed and does not answer. Kubernetes then lets each eviction
 // pass, so nothing else would show the fault. Rollouts do not need the webhook, so it prevents no adoption.
 func (a *adoption) checkWebhook(ctx context.Context, facts adoptFacts) []check.Finding {
 	in := facts.installation
-	if in.Found != guard.Yes || !in.Settings.ReviewsEvictions() {
+	if in.Found != snapshot.Yes || !in.Settings.ReviewsEvictions() {
 		return nil
 	}
 	if a.dryEviction == nil {

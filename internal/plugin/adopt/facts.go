@@ -12,22 +12,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // adoptFacts has everything on which the answer of adopt depends.
 type adoptFacts struct {
 	set            *appsv1.StatefulSet
-	beforeAdopt    guard.Set            // the StatefulSet as it is now
+	beforeAdopt    snapshot.Set         // the StatefulSet as it is now
 	observed       *observe.Observation // the StatefulSet as it will be after adopting, with its pods and members
 	change         *adoptChange
 	options        *adoptOptions
@@ -49,11 +50,11 @@ type adoptFacts struct {
 
 // usedObjects are the Secrets and ConfigMaps that etcdroll needs for the StatefulSet.
 type usedObjects struct {
-	secrets               []string              // etcdroll needs the right to read them
-	configMaps            podspec.ConfigMaps    // those that were found
-	missing               []string              // such as "Secret tls"
-	denied                []string              // Secrets that the user has no right to read
-	foreignSecretProblems []*roll.ConfigProblem // one for each Secret without the mark that it belongs to this StatefulSet
+	secrets               []string                 // etcdroll needs the right to read them
+	configMaps            podspec.ConfigMaps       // those that were found
+	missing               []string                 // such as "Secret tls"
+	denied                []string                 // Secrets that the user has no right to read
+	foreignSecretProblems []*rollout.ConfigProblem // one for each Secret without the mark that it belongs to this StatefulSet
 }
 
 // gatherFacts reads the StatefulSet, its pods and its members as if the StatefulSet had been
@@ -79,7 +80,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
 	}
-	configMap, configText := change.preview(set).Annotations[events.AnnotationConfig], ""
+	configMap, configText := change.preview(set).Annotations[keys.AnnotationConfig], ""
 	if configMap != "" {
 		if m, err := api.ConfigMap(ctx, set.Namespace, configMap); err == nil { // observed.ConfigProblem has the error, if there is one
 			configText = m.Data[settings.ConfigKey]
@@ -180,7 +181,7 @@ func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev
 		a.foreignSecretProblems = append(a.foreignSecretProblems, problem)
 		// With this annotation on a copy, adopt can check the members before the user sets it in the cluster.
 		secret = secret.DeepCopy()
-		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, events.AnnotationStatefulSet, a.set.Name)
+		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, keys.AnnotationStatefulSet, a.set.Name)
 	}
 	return secret, nil
 }

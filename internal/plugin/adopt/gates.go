@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -17,7 +18,7 @@ func checkGates(facts adoptFacts) []check.Finding {
 	verdict := facts.gatesToReport()
 	causes := verdict.Without(guard.TemplateSafe).Causes() // checkTemplate reports that one
 	var list []check.Finding
-	for _, g := range causes.ByCause(facts.observed.Snapshot, guard.HealthOnly).Objections() {
+	for _, g := range causes.ByCause(facts.observed.Snapshot, snapshot.HealthOnly).Objections() {
 		found := check.Finding{Severity: check.Stop, Code: g.Code, Setting: g.Setting,
 			What:   fmt.Sprintf("a rollout could not begin, because %s; needed: %s", g.Measured, g.Threshold),
 			Remedy: cmp.Or(facts.howToConfigure(g.Setting), facts.flags.Advice(g.Advice))}
@@ -53,7 +54,7 @@ func checkWarnings(facts adoptFacts) (list []check.Finding) {
 func (f adoptFacts) gatesToReport() guard.Verdict {
 	o := f.observed.Observed
 	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported) // checkSupported reports it
-	reading := func(source guard.Source, more ...guard.Gate) guard.Verdict {
+	reading := func(source guard.Source, more ...snapshot.Gate) guard.Verdict {
 		return verdict.Only(append(guard.ForAdopt.Gates(source), more...)...)
 	}
 	verdict = slices.DeleteFunc(verdict, func(g guard.Finding) bool { return g.Temporary })
@@ -64,7 +65,7 @@ func (f adoptFacts) gatesToReport() guard.Verdict {
 		return nil
 	case o.ConfigProblem != nil || len(o.Members) == 0: // checkConfiguration reports why no member answers
 		return reading(guard.ReadsPods)
-	case !slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Reached }): // the other gates would only repeat this
+	case !slices.ContainsFunc(o.Members, func(m snapshot.Member) bool { return m.Reached }): // the other gates would only repeat this
 		return reading(guard.ReadsPods, guard.MembersReachable)
 	case o.Set.Replicas <= 2 && !o.Limits.AllowDowntime: // checkDowntime reports this, and how to allow it
 		return reading(guard.ReadsMembers).Without(guard.QuorumRemains)
@@ -78,5 +79,5 @@ func verdictOnNextPod(observed roll.Observed) guard.Verdict {
 	if prediction := roll.Predict(observed); prediction.Plan.Pod >= 0 {
 		return prediction.Verdict
 	}
-	return guard.Judge(observed.Snapshot, guard.Plan{Pod: observed.Set.PodCount() - 1})
+	return guard.Judge(observed.Snapshot, snapshot.Plan{Pod: observed.Set.PodCount() - 1})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -53,9 +54,9 @@ func (f adoptFacts) adviseValues(findings []check.Finding) []check.Finding {
 // chartVersion is the end of the label helm.sh/chart, such as etcd-12.0.1.
 var chartVersion = regexp.MustCompile(`-v?\d+\.\d.*$`)
 
-func (f adoptFacts) valuesText(values []guard.Setting) string {
+func (f adoptFacts) valuesText(values []snapshot.Setting) string {
 	with := func(prefix string) string {
-		assignment := func(v guard.Setting) string { return prefix + v.Key + "=" + v.Value }
+		assignment := func(v snapshot.Setting) string { return prefix + v.Key + "=" + v.Value }
 		return strings.Join(lookup.Map(values, assignment), ",")
 	}
 	if f.chart.known {
@@ -67,22 +68,22 @@ func (f adoptFacts) valuesText(values []guard.Setting) string {
 
 // valuesFor returns the values that solve a finding, if the chart is known to have them. changesChart says
 // whether the remedy changes an object that the chart makes.
-func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, changesChart bool) {
+func (f adoptFacts) valuesFor(found check.Finding) (values []snapshot.Setting, changesChart bool) {
 	for _, cause := range guard.TemplateFindings(f.observed.Snapshot) {
 		if cause.Code != found.Code || cause.Measured != found.What {
 			continue
 		}
 		if cause.ChartValue.Key != "" {
-			return []guard.Setting{cause.ChartValue}, true
+			return []snapshot.Setting{cause.ChartValue}, true
 		}
 		changesChart = true
 	}
-	oneMayBeDown := []guard.Setting{{Key: "pdb.create", Value: "true"}, {Key: "pdb.minAvailable", Value: `""`}, {Key: "pdb.maxUnavailable", Value: "1"}}
+	oneMayBeDown := []snapshot.Setting{{Key: "pdb.create", Value: "true"}, {Key: "pdb.minAvailable", Value: `""`}, {Key: "pdb.maxUnavailable", Value: "1"}}
 	switch {
-	case found.Code == "NoBudget", found.Code == guard.Code(guard.DisruptionAllowed) && len(found.Commands) > 0:
+	case found.Code == "NoBudget", found.Code == snapshot.Code(guard.DisruptionAllowed) && len(found.Commands) > 0:
 		values, changesChart = oneMayBeDown, true
-	case found.Code == guard.CodeGraceTooShort:
-		values = []guard.Setting{{Key: "terminationGracePeriodSeconds", Value: fmt.Sprintf("%.0f", f.observed.Limits.MinGrace.Seconds())}}
+	case found.Code == snapshot.CodeGraceTooShort:
+		values = []snapshot.Setting{{Key: "terminationGracePeriodSeconds", Value: fmt.Sprintf("%.0f", f.observed.Limits.MinGrace.Seconds())}}
 	case found.Code == "NoReadinessProbe":
 		changesChart = !f.firstPodMayWaitInVain()
 	case found.Code == "LabelInTemplate":
@@ -97,7 +98,7 @@ func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, chan
 }
 
 // aboutTheChart are the findings of adopt whose remedy changes the StatefulSet.
-var aboutTheChart = []guard.Code{
+var aboutTheChart = []snapshot.Code{
 	"StatefulSetSupported", "LoopbackOnly", "ImageRemoved", "ReadinessNeedsQuorum",
 	"LivenessNeedsQuorum", "PreStopUsesGrace", "NoPreStopSleep", "AnnotationInvalid", "KeyUnknown", "KeyMisplaced", "LabelInvalid",
 }

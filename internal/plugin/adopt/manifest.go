@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // judgeManifests prints a report on every StatefulSet of etcd in the files given with -f. The files may
@@ -67,7 +67,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 func (o *adoptOptions) manifestFacts(ctx context.Context, api *offline.API) (adoptFacts, error) {
 	options := *o // a copy, because each StatefulSet can have its own ConfigMap
 	userChoseConfig := o.configMap != "" || o.configFile != ""
-	if !userChoseConfig && api.Set.Annotations[events.AnnotationConfig] == "" {
+	if !userChoseConfig && api.Set.Annotations[keys.AnnotationConfig] == "" {
 		name := defaultConfigName(api.Set)
 		if _, err := api.ConfigMap(ctx, api.Set.Namespace, name); err == nil { // the files have a ConfigMap for this StatefulSet
 			options.configMap = name

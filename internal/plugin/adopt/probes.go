@@ -7,8 +7,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // checkProbes reports probes that do not notice a broken member, or that let Kubernetes
@@ -31,7 +31,7 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 // firstPodMayWaitInVain says that it may wait for pods which Kubernetes creates only once it is Ready.
 func (f adoptFacts) firstPodMayWaitInVain() bool {
 	set := f.observed.Set
-	return set.Management == guard.OrderedReady && set.Replicas > 1 && f.member.MayWaitForPeers()
+	return set.Management == snapshot.OrderedReady && set.Replicas > 1 && f.member.MayWaitForPeers()
 }
 
 // addReadinessProbe takes care of what has worked only because each pod was Ready at once.

@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -110,7 +110,7 @@ type derivedSettings struct {
 // newDerivedSettings lists the settings that etcdroll has found by itself, so that the user can check them.
 func newDerivedSettings(observed *observe.Observation) *derivedSettings {
 	from := observed.Settings.OriginOf
-	storage := map[guard.Storage]string{guard.Persistent: "persistent", guard.Ephemeral: "lost with the pod", guard.StorageUnknown: "unknown"}
+	storage := map[snapshot.Storage]string{snapshot.Persistent: "persistent", snapshot.Ephemeral: "lost with the pod", snapshot.StorageUnknown: "unknown"}
 	d := &derivedSettings{
 		Version: observed.Template.Version, Port: observed.Settings.Port, PortFrom: string(from("clientPort")), TLS: observed.Settings.TLS, TLSFrom: string(from("tls.enabled")),
 		Certificates: observed.Certificates(), UserSecret: observed.Settings.AuthSecret, Data: storage[observed.Template.Data],

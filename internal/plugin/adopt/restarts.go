@@ -8,10 +8,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Each change of the pod template restarts all members, and nothing guards that before the adoption. This file says
@@ -19,10 +19,10 @@ import (
 
 // afterAdoption is for a change that can wait. adopt refuses as long as a restart would do harm.
 func (f adoptFacts) afterAdoption(remedy string) string {
-	if f.observed.Template.Data == guard.Ephemeral && !f.observed.Limits.AllowEphemeral {
+	if f.observed.Template.Data == snapshot.Ephemeral && !f.observed.Limits.AllowEphemeral {
 		return "in the new StatefulSet, " + remedy
 	}
-	if events.IsManaged(f.set.Labels) {
+	if keys.IsManaged(f.set.Labels) {
 		return remedy
 	}
 	return "after the adoption, " + remedy
@@ -30,7 +30,7 @@ func (f adoptFacts) afterAdoption(remedy string) string {
 
 // underTheLock continues the remedy for a change without which adopt refuses.
 func (f adoptFacts) underTheLock() string {
-	isAtStop := func(r guard.Risk) bool {
+	isAtStop := func(r snapshot.Risk) bool {
 		isAccepted := r.Script != "" && slices.Contains(strings.Split(f.observed.Limits.AcceptedScripts, ","), r.Script)
 		return podspec.HappensAtStop(r) && !isAccepted
 	}
@@ -45,7 +45,7 @@ func (f adoptFacts) underTheLock() string {
 }
 
 // risksWithSteps returns the risks of the template, with the advice that fits it in place of the general remedy.
-func (f adoptFacts) risksWithSteps() []guard.Risk {
+func (f adoptFacts) risksWithSteps() []snapshot.Risk {
 	risks := slices.Clone(f.observed.Template.Risks)
 	hasHook := func(pod *corev1.Pod) bool { return len(podspec.RiskOfPod(pod, f.configMaps)) > 0 }
 	podsMayHaveHook := f.fromManifest || slices.ContainsFunc(f.observed.PodObjects, hasHook)
@@ -64,7 +64,7 @@ func (f adoptFacts) risksWithSteps() []guard.Risk {
 }
 
 // removeHook only links the steps, because they replace each member, and the guide begins with what can be lost.
-func (f adoptFacts) removeHook(r guard.Risk) string {
+func (f adoptFacts) removeHook(r snapshot.Risk) string {
 	hook, why := "it", "each running pod runs it once more"
 	if r.ChartValue.Key != "" && !f.helmOwns() {
 		hook += " (chart value " + r.ChartValue.YAML() + ")"
@@ -85,7 +85,7 @@ func (f adoptFacts) guideForHook() string {
 
 // canRebuildMembers says that the others keep a quorum while one member starts anew, and that its data then lasts.
 func (f adoptFacts) canRebuildMembers() bool {
-	if f.observed.Set.Replicas < 3 || f.observed.Template.Data != guard.Persistent {
+	if f.observed.Set.Replicas < 3 || f.observed.Template.Data != snapshot.Persistent {
 		return false
 	}
 	_, err := volumes.WithData(f.member)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -20,24 +21,24 @@ import (
 // checkTemplate reports each cause because of which the gate TemplateSafe blocks. A script that destroys a member is
 // reported even if the gate is overridden.
 func checkTemplate(facts adoptFacts) (list []check.Finding) {
-	snapshot := facts.observed.Snapshot
-	snapshot.Template.Risks = facts.risksWithSteps()
-	blocks := guard.JudgeGate(guard.TemplateSafe, snapshot, guard.HealthOnly).Blocks()
-	for _, cause := range guard.TemplateFindings(snapshot) {
+	snap := facts.observed.Snapshot
+	snap.Template.Risks = facts.risksWithSteps()
+	blocks := guard.JudgeGate(guard.TemplateSafe, snap, snapshot.HealthOnly).Blocks()
+	for _, cause := range guard.TemplateFindings(snap) {
 		found := check.Finding{Severity: check.Stop, Code: cause.Code, Setting: cause.Setting, What: cause.Measured, Remedy: cause.Advice.String()}
-		if cause.Code == guard.CodeGraceTooShort || cause.Code == guard.CodeFlagRemoved {
+		if cause.Code == snapshot.CodeGraceTooShort || cause.Code == snapshot.CodeFlagRemoved {
 			found.Remedy += facts.underTheLock()
 		}
-		isRisk, missing := cause.Code == guard.CodeRestartRisk, facts.missingConfigMaps()
+		isRisk, missing := cause.Code == snapshot.CodeRestartRisk, facts.missingConfigMaps()
 		if isRisk && len(missing) > 0 {
 			found.Remedy = "pass ConfigMap " + strings.Join(missing, " and ") + " with another -f. If this finding stays: " + found.Remedy
 		}
-		needsFiles := cause.Code == guard.CodeDataNotPersistent && facts.dataDirNeedsConfigMap() // checkMissingFiles reports this
+		needsFiles := cause.Code == snapshot.CodeDataNotPersistent && facts.dataDirNeedsConfigMap() // checkMissingFiles reports this
 		if (blocks || isRisk) && !needsFiles {
 			list = append(list, found)
 		}
 	}
-	if risk := facts.observed.ConditionalRisk(); risk != "" && len(snapshot.Template.Risks) == 0 {
+	if risk := facts.observed.ConditionalRisk(); risk != "" && len(snap.Template.Risks) == 0 {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ConditionalRestartRisk", What: risk,
 			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"})
 	}
@@ -111,7 +112,7 @@ func checkImages(facts adoptFacts) []check.Finding {
 		newImage := parts[1] + "legacy/" + parts[2]
 		remedy := "copy the image into your own registry. Or use the old image, which gets no updates. After etcdroll has adopted the StatefulSet, run: " +
 			facts.kubectl("set image statefulset/%s %s", facts.set.Name, plugin.ShellQuoted(c.Name+"="+newImage))
-		if t := facts.observed.Template; t.Data != guard.Persistent || len(t.Risks) > 0 {
+		if t := facts.observed.Template; t.Data != snapshot.Persistent || len(t.Risks) > 0 {
 			remedy = "solve the other problems first, because a new image restarts all pods. Then use a copy of the image, such as " + newImage
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ImageRemoved", Remedy: remedy,

@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Command returns the command approve.
@@ -26,7 +26,7 @@ Windows and gates still apply.
 
 Exit codes: 0 approved; 1 error, or the rollout waits for no approval.`,
 		Example: "  kubectl etcdroll approve etcd -n prod",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return approve(command.Context(), c, args[0], revision)
 		},
@@ -43,21 +43,21 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 	s := report.Of(cluster, set)
 	record := s.Observed().Record
 	objection := objectionTo(s.UpdateRevision, record)
-	isHeldBesideAFault := record.AlsoWaits == roll.ReasonLastMemberHeld && record.Target == s.UpdateRevision
-	annotation, what := events.AnnotationApproved, "the template"
+	isHeldBesideAFault := record.AlsoWaits == rollout.ReasonLastMemberHeld && record.Target == s.UpdateRevision
+	annotation, what := keys.AnnotationApproved, "the template"
 	switch {
 	case set.Status.ObservedGeneration != set.Generation:
 		return fmt.Errorf("the template of %s/%s has just changed. Check it, and run this command again", s.Namespace, name)
 	case revision != "" && revision != s.UpdateRevision:
 		return fmt.Errorf("--revision=%s: the present revision of %s/%s is %s", revision, s.Namespace, name, s.UpdateRevision)
-	case s.Reason == roll.ReasonLastMemberHeld, isHeldBesideAFault:
-		annotation, what = events.AnnotationLastMemberApproved, "the last member"
-	case s.Reason != roll.ReasonNotApproved && objection != "":
+	case s.Reason == rollout.ReasonLastMemberHeld, isHeldBesideAFault:
+		annotation, what = keys.AnnotationLastMemberApproved, "the last member"
+	case s.Reason != rollout.ReasonNotApproved && objection != "":
 		return plugin.Problem{
 			What: s.Namespace + "/" + name + " waits for no approval", Evidence: []string{objection},
-			Advice: []guard.Advice{guard.Say("").Run("For the way out", s.Command("status"))},
+			Advice: []advice.Advice{advice.Say("").Run("For the way out", s.Command("status"))},
 		}.Fail(plugin.ExitError)
-	case s.Reason != roll.ReasonNotApproved:
+	case s.Reason != rollout.ReasonNotApproved:
 		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", s.Namespace, name, s.Phase, s.Command("status"))
 	}
 	lines := []string{fmt.Sprintf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s",
@@ -69,7 +69,7 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 }
 
 // objectionTo is what etcdroll has found against the revision; "" if nothing.
-func objectionTo(revision string, r roll.Record) string {
+func objectionTo(revision string, r rollout.Record) string {
 	switch last := r.Jobs.Rehearsal; {
 	case r.Target != revision:
 	case last != nil && last.Failure != "":

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Severity says how bad a finding is.
@@ -24,12 +24,12 @@ const (
 
 // Finding is one result of adopt or doctor, for example a problem and how to fix it.
 type Finding struct {
-	Severity Severity      `json:"severity"`
-	Check    string        `json:"check,omitempty"`  // of doctor
-	Code     guard.Code    `json:"code"`             // for programs; What and Remedy are for people
-	Setting  guard.Setting `json:"setting,omitzero"` // of config.yaml, which solves the problem
-	What     string        `json:"what"`
-	Remedy   string        `json:"remedy,omitempty"`
+	Severity Severity         `json:"severity"`
+	Check    string           `json:"check,omitempty"`  // of doctor
+	Code     snapshot.Code    `json:"code"`             // for programs; What and Remedy are for people
+	Setting  snapshot.Setting `json:"setting,omitzero"` // of config.yaml, which solves the problem
+	What     string           `json:"what"`
+	Remedy   string           `json:"remedy,omitempty"`
 	// Commands fix the whole problem. A problem without commands must be fixed by hand.
 	Commands []string `json:"commands,omitempty"`
 	// Unproven says that the commands may not be enough: they only wait or fetch, or something could not be checked.

@@ -1,9 +1,9 @@
 package check
 
 import (
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // ListLines shows the findings about one StatefulSet. Each one that stops it is the cause of a problem with the headline
@@ -29,7 +29,7 @@ func ListLines(style terminal.Style, findings []Finding, about plugin.Problem) (
 			lines = append(lines, "  "+style.Paint(terminal.Faint, "note")+": "+terminal.OneLine(f.What))
 		}
 		// A remedy can hold a command or YAML. If only the terminal breaks the line, these can be pasted.
-		for _, line := range (plugin.Problem{Advice: []guard.Advice{guard.Say(f.Remedy)}}).WhatToDo(terminal.Style{}) {
+		for _, line := range (plugin.Problem{Advice: []advice.Advice{advice.Say(f.Remedy)}}).WhatToDo(terminal.Style{}) {
 			if f.Severity != Stop {
 				line = "  " + line
 			}

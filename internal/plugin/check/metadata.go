@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // Metadata reports labels and annotations that do not have the effect that their author wants.
@@ -19,7 +19,7 @@ func Metadata(set *appsv1.StatefulSet) []Finding { return append(checkNumbers(se
 
 // checkNumbers reports a wave or a priority that would silently count as 0.
 func checkNumbers(set *appsv1.StatefulSet) (list []Finding) {
-	for _, key := range []string{events.AnnotationWave, events.AnnotationPriority} {
+	for _, key := range []string{keys.AnnotationWave, keys.AnnotationPriority} {
 		value, has := set.Annotations[key]
 		if _, err := strconv.Atoi(value); has && err != nil {
 			list = append(list, Finding{Severity: Stop, Code: "AnnotationInvalid",
@@ -32,31 +32,31 @@ func checkNumbers(set *appsv1.StatefulSet) (list []Finding) {
 
 // checkKeys reports labels and annotations that are meant for etcdroll, but that it does not read.
 func checkKeys(set *appsv1.StatefulSet) []Finding {
-	list := slices.Concat(strayKeys(set.ObjectMeta, events.TheStatefulSet), strayKeys(set.Spec.Template.ObjectMeta, "the pod template"))
+	list := slices.Concat(strayKeys(set.ObjectMeta, keys.TheStatefulSet), strayKeys(set.Spec.Template.ObjectMeta, "the pod template"))
 	for _, claim := range set.Spec.VolumeClaimTemplates {
 		list = append(list, strayKeys(claim.ObjectMeta, "a volumeClaimTemplate")...)
 	}
-	if value, has := set.Labels[events.LabelManaged]; has && value != "true" && value != "false" {
+	if value, has := set.Labels[keys.LabelManaged]; has && value != "true" && value != "false" {
 		list = append(list, Finding{Severity: Warn, Code: "LabelInvalid", Remedy: `write "true" in the manifest`,
-			What: fmt.Sprintf("the label %s has no effect with the value %s", events.LabelManaged, safetext.Quoted(value))})
+			What: fmt.Sprintf("the label %s has no effect with the value %s", keys.LabelManaged, safetext.Quoted(value))})
 	}
 	return list
 }
 
 func strayKeys(meta metav1.ObjectMeta, owner string) (list []Finding) {
-	keys := map[string]map[string]string{"label": meta.Labels, "annotation": meta.Annotations}
+	names := map[string]map[string]string{"label": meta.Labels, "annotation": meta.Annotations}
 	for _, field := range []string{"label", "annotation"} {
-		place := events.Place{Field: field, Owner: owner}
-		for _, key := range lookup.SortedKeys(keys[field]) {
+		place := keys.Place{Field: field, Owner: owner}
+		for _, key := range lookup.SortedKeys(names[field]) {
 			meant, isOurs := meantKey(key)
-			right := events.Places[meant]
+			right := keys.Places[meant]
 			found := Finding{Severity: Warn, Code: "KeyUnknown",
 				What:   fmt.Sprintf("the %s %s of %s has no effect, because etcdroll has no such key", field, safetext.Quoted(key), owner),
 				Remedy: fmt.Sprintf("write the %s %s on %s instead", right.Field, meant, right.Owner)}
 			switch {
 			case !isOurs, key == meant && right == place:
 				continue
-			case key == events.LabelManaged && place == events.Place{Field: "label", Owner: "the pod template"}:
+			case key == keys.LabelManaged && place == keys.Place{Field: "label", Owner: "the pod template"}:
 				continue // adopt reports it as LabelInTemplate
 			case meant == "":
 				found.Remedy = "remove it, or use one of the annotations in docs/configuration.md"
@@ -83,14 +83,14 @@ func meantKey(key string) (meant string, isOurs bool) {
 		return "", false
 	}
 	domain, name := key[:cut], key[cut+1:]
-	names := lookup.Map(lookup.SortedKeys(events.Places), func(known string) string { return strings.TrimPrefix(known, events.Prefix) })
+	names := lookup.Map(lookup.SortedKeys(keys.Places), func(known string) string { return strings.TrimPrefix(known, keys.Prefix) })
 	closest := lookup.Closest(name, names)
 	if i := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(name, n) }); closest == "" && i >= 0 {
 		closest = names[i] // such as config-map
 	}
 	if closest == "" {
-		return "", domain+"/" == events.Prefix
+		return "", domain+"/" == keys.Prefix
 	}
 	isOurs = slices.ContainsFunc(strings.Split(domain, "."), func(part string) bool { return lookup.Closest(part, []string{"etcdroll"}) != "" })
-	return events.Prefix + closest, isOurs
+	return keys.Prefix + closest, isOurs
 }

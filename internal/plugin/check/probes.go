@@ -8,15 +8,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // The codes of Probes.
 const (
-	NoReadinessProbe     guard.Code = "NoReadinessProbe"
-	ReadinessNeedsQuorum guard.Code = "ReadinessNeedsQuorum"
-	LivenessNeedsQuorum  guard.Code = "LivenessNeedsQuorum"
+	NoReadinessProbe     snapshot.Code = "NoReadinessProbe"
+	ReadinessNeedsQuorum snapshot.Code = "ReadinessNeedsQuorum"
+	LivenessNeedsQuorum  snapshot.Code = "LivenessNeedsQuorum"
 )
 
 // ProbeFinding is about one probe of etcd's container.
@@ -31,7 +31,7 @@ func Probes(m podspec.Member, clientPort int) (list []ProbeFinding) {
 	if etcd == nil {
 		return nil
 	}
-	warn := func(code guard.Code, probe, what, remedy string) {
+	warn := func(code snapshot.Code, probe, what, remedy string) {
 		list = append(list, ProbeFinding{Finding{Severity: Warn, Code: code, What: what, Remedy: remedy}, probe})
 	}
 	if etcd.ReadinessProbe == nil {
@@ -43,7 +43,7 @@ func Probes(m podspec.Member, clientPort int) (list []ProbeFinding) {
 	}
 	const remedy = "use a check that a member passes alone"
 	checkStart := func(name string, p *corev1.Probe) {
-		if set.Management == guard.OrderedReady && (needsQuorum(m, p) || asksClientPort(etcd, p, clientPort)) {
+		if set.Management == snapshot.OrderedReady && (needsQuorum(m, p) || asksClientPort(etcd, p, clientPort)) {
 			warn(ReadinessNeedsQuorum, name, "if all pods stop, Kubernetes starts only the first one again, because the "+name+
 				" of container "+etcd.Name+" needs a quorum, and podManagementPolicy is OrderedReady", remedy)
 		}

@@ -9,11 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -26,7 +27,7 @@ needs a quorum. A member that is still at its quota raises the alarm again at th
 
 Exit codes: 0 disarmed, or there is no such alarm; 1 error.`,
 		Example: "  kubectl etcdroll disarm etcd -n prod",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return disarm(command.Context(), c, args[0]) },
 	}
 	c.AddViaFlag(command)
@@ -43,26 +44,26 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 		return plugin.WithRemedy("observe", err)
 	}
 	set := cluster.Namespace + "/" + name
-	if observed.AlarmsRead != guard.Yes {
-		why, advice := plugin.SplitMessage(whyNoAlarms(observed))
+	if observed.AlarmsRead != snapshot.Yes {
+		why, advised := plugin.SplitMessage(whyNoAlarms(observed))
 		return plugin.Problem{
 			What: "cannot read the alarms of " + set, Evidence: []string{why}, Flags: cluster.Flags,
-			Advice: []guard.Advice{advice, guard.Say("").Run("For more", cluster.Flags.PluginCommand("status", cluster.Namespace, name))},
+			Advice: []advice.Advice{advised, advice.Say("").Run("For more", cluster.Flags.PluginCommand("status", cluster.Namespace, name))},
 		}
 	}
-	if !slices.ContainsFunc(observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace }) {
+	if !slices.ContainsFunc(observed.Alarms, func(a snapshot.Alarm) bool { return a.Kind == snapshot.AlarmNoSpace }) {
 		c.Printf("%s has no NOSPACE alarm, so nothing was changed", set)
 	}
 	for _, alarm := range observed.Alarms {
 		raisedBy := nameOfMember(observed.Snapshot, alarm.Member)
-		if alarm.Kind != guard.AlarmNoSpace {
+		if alarm.Kind != snapshot.AlarmNoSpace {
 			c.Printf("warning: the alarm %s of %s stays, because this command disarms only NOSPACE", alarm.Text, raisedBy)
 			continue
 		}
 		if err := disarmOne(ctx, observed, alarm.Member); err != nil {
 			return plugin.Problem{
 				What: "cannot disarm the NOSPACE alarm of " + raisedBy, Evidence: []string{err.Error()},
-				Advice: []guard.Advice{guard.Say("Try again with a quorum and, if etcd has users, with the role root.")},
+				Advice: []advice.Advice{advice.Say("Try again with a quorum and, if etcd has users, with the role root.")},
 			}
 		}
 		c.Printf("%s: disarmed the NOSPACE alarm of %s", set, raisedBy)
@@ -75,12 +76,12 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 
 // NoSpaceAPI is the call that the plugin's client for etcd has in addition to those of the function.
 type NoSpaceAPI interface {
-	DisarmNoSpace(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, raisedBy guard.ID) error
+	DisarmNoSpace(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, raisedBy snapshot.ID) error
 }
 
 // disarmOne asks one member after the other, until one succeeds. Alarms belong to the whole cluster, so
 // any member will do, and a repeated request does no harm.
-func disarmOne(ctx context.Context, s *observe.Observation, raisedBy guard.ID) error {
+func disarmOne(ctx context.Context, s *observe.Observation, raisedBy snapshot.ID) error {
 	connection := s.Connection()
 	err := errors.New("no member answers")
 	for _, e := range connection.Endpoints {
@@ -107,8 +108,8 @@ func whyNoAlarms(observed *observe.Observation) string {
 }
 
 // nameOfMember returns the name of the member's pod. The alarm of a member that is down, or was removed, has only an ID.
-func nameOfMember(s guard.Snapshot, id guard.ID) string {
-	if i := slices.IndexFunc(s.Members, func(m guard.Member) bool { return m.ID == id }); i >= 0 && id != 0 {
+func nameOfMember(s snapshot.Snapshot, id snapshot.ID) string {
+	if i := slices.IndexFunc(s.Members, func(m snapshot.Member) bool { return m.ID == id }); i >= 0 && id != 0 {
 		return s.Set.PodName(i)
 	}
 	return "member " + id.String()
@@ -140,5 +141,5 @@ func quotaOfPod(ctx context.Context, cluster *plugin.Cluster, observed *observe.
 	if pod := observed.PodObjects[i]; pod != nil {
 		set.Spec.Template.Spec = pod.Spec
 	}
-	return cmp.Or(podspec.Template(set, cluster.ConfigMapsOf(ctx, set)).QuotaBytes, guard.DefaultQuota)
+	return cmp.Or(podspec.Template(set, cluster.ConfigMapsOf(ctx, set)).QuotaBytes, snapshot.DefaultQuota)
 }

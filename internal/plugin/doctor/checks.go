@@ -12,13 +12,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // runChecks returns the result of each check, in the order in which a person solves
@@ -34,10 +34,10 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		}
 	}
 	in := e.installation
-	installed := in.Found == guard.Yes || in.ForOthers
+	installed := in.Found == snapshot.Yes || in.ForOthers
 	record("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
 	// The RoleBinding names the ServiceAccounts, but the user may not look into their namespace.
-	if in.Found == guard.Unknown && in.Namespace != e.Namespace {
+	if in.Found == snapshot.Unknown && in.Namespace != e.Namespace {
 		record("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
 	}
 	if installed {
@@ -50,10 +50,10 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	if installed && in.Settings.ElectsLeader() {
 		record("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
 	}
-	record("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
+	record("Served", e.checkServed(), "each StatefulSet with the label "+keys.LabelManaged+" has an installation of etcdroll")
 	record("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
 	// The dry run needs only permissions in the namespace of the StatefulSets, so the user need not see the trigger.
-	if in.Found == guard.Unknown || installed && in.Settings.ReviewsEvictions() {
+	if in.Found == snapshot.Unknown || installed && in.Settings.ReviewsEvictions() {
 		record("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
 	}
 	record("Writes", e.checkWrites(ctx), "")
@@ -71,7 +71,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Claims", e.checkClaims(ctx, set), "")
 		record("Budgets", e.checkBudgets(ctx, set), "")
 	}
-	if in.Found != guard.No {
+	if in.Found != snapshot.No {
 		protections := in.Protections(ctx)
 		if protections.AreOn("repairPods", "setCurrentRevision") {
 			record("Repair", nil, "etcdroll may give a new template to a broken member")
@@ -99,13 +99,13 @@ func (e *examination) checkInstalled() []check.Finding {
 	in := e.installation
 	_, seesFunction := in.Pods[install.FunctionName]
 	switch {
-	case in.Found == guard.Unknown:
+	case in.Found == snapshot.Unknown:
 		return []check.Finding{e.noRight("see whether etcdroll runs in namespace " + in.Namespace)}
 	case in.ForOthers: // checkServed reports the StatefulSets for which this is a problem
 		return []check.Finding{{Severity: check.Note, Code: "ManagesOtherNamespaces",
 			What:   "etcdroll runs in namespace " + in.Namespace + ", but manages only other namespaces",
 			Remedy: "to check one of them, add -n NAMESPACE"}}
-	case in.Found == guard.No:
+	case in.Found == snapshot.No:
 		found := in.NotInstalled()
 		found.What += " (" + in.Missing + ")"
 		if !in.HasObjects {
@@ -138,9 +138,9 @@ func (e *examination) checkAccounts(ctx context.Context) []check.Finding {
 	for _, name := range []string{install.TriggerName, install.FunctionName} {
 		_, err := e.Client.CoreV1().ServiceAccounts(e.installation.Namespace).Get(ctx, name, metav1.GetOptions{})
 		switch e.exists(err) {
-		case guard.No:
+		case snapshot.No:
 			list = append(list, e.accountMissing(name))
-		case guard.Unknown:
+		case snapshot.Unknown:
 			list = append(list, e.noRight("see ServiceAccount "+name))
 		}
 	}
@@ -171,15 +171,15 @@ func (e *examination) accountMissing(name string) check.Finding {
 
 // checkRights needs no permission in the namespace of the installation.
 func (e *examination) checkRights() (list []check.Finding) {
-	rights := map[guard.Answer][]string{}
+	rights := map[snapshot.Answer][]string{}
 	for _, r := range e.installation.Rights {
 		rights[r.Allowed] = append(rights[r.Allowed], fmt.Sprintf("%s: %s %s", r.Account, r.Verb, r.Resource))
 	}
-	if len(rights[guard.No]) > 0 {
+	if len(rights[snapshot.No]) > 0 {
 		list = append(list, e.installation.Restore(check.Finding{Severity: check.Stop, Code: "RightMissing",
-			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", e.Namespace, strings.Join(rights[guard.No], ", "))}))
+			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", e.Namespace, strings.Join(rights[snapshot.No], ", "))}))
 	}
-	if len(rights[guard.Unknown]) > 0 {
+	if len(rights[snapshot.Unknown]) > 0 {
 		list = append(list, e.noRight("check what the trigger and the function may do (create localsubjectaccessreviews)"))
 	}
 	return list
@@ -221,10 +221,10 @@ func (e *examination) checkLease(ctx context.Context) []check.Finding {
 	for start := time.Now(); time.Since(start) < longestHandover; time.Sleep(readLeaseEvery) {
 		lease, err := e.Client.CoordinationV1().Leases(e.installation.Namespace).Get(ctx, install.TriggerName, metav1.GetOptions{})
 		exists := e.exists(err)
-		if exists == guard.Unknown {
+		if exists == snapshot.Unknown {
 			return []check.Finding{e.noRight("see Lease " + install.TriggerName)}
 		}
-		if exists == guard.No || !install.IsRenewed(lease.Spec, e.Clock()) {
+		if exists == snapshot.No || !install.IsRenewed(lease.Spec, e.Clock()) {
 			break
 		}
 		if ptr.Deref(lease.Spec.HolderIdentity, "") != "" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -33,16 +34,16 @@ func (e *examination) checkEvictions(ctx context.Context) []check.Finding {
 	case tried.Answered:
 		found = check.Finding{Severity: check.Stop, Code: "EvictionNotReviewed", Remedy: readLog,
 			What: "the webhook answers, but does not know pod " + pod + " as one of a managed StatefulSet, so it would not review its eviction"}
-	case in.Found == guard.Unknown && (pod == "" || dryRunErr != nil):
+	case in.Found == snapshot.Unknown && (pod == "" || dryRunErr != nil):
 		found = e.noRight("check whether etcdroll reviews evictions")
-	case in.Found == guard.Unknown:
+	case in.Found == snapshot.Unknown:
 		found = check.Finding{Severity: check.Unknown, Code: "EvictionNotReviewed",
 			What:   "etcdroll did not review a dry-run eviction of pod " + pod + ". This is a problem if it was installed with evictions=true",
 			Remedy: "ask an administrator to run: " + e.Flags.DoctorCommand(e.Namespace)}
-	case webhookExists == guard.No:
+	case webhookExists == snapshot.No:
 		found = in.Restore(check.Finding{Severity: check.Stop, Code: "WebhookMissing",
 			What: "ValidatingWebhookConfiguration " + webhookName + " is missing, so etcdroll does not review node drains"})
-	case webhookExists == guard.Yes && slices.ContainsFunc(webhook.Webhooks, lacksCertificate):
+	case webhookExists == snapshot.Yes && slices.ContainsFunc(webhook.Webhooks, lacksCertificate):
 		found = check.Finding{Severity: check.Stop, Code: "WebhookUntrusted", Remedy: readLog,
 			What: "the API server does not trust the trigger yet, so etcdroll does not review node drains"}
 	case pod == "":
@@ -66,14 +67,14 @@ func lacksCertificate(w admissionv1.ValidatingWebhook) bool { return len(w.Clien
 // checkBudgets reports a pod that has several PodDisruptionBudgets. No drain of its node can finish.
 func (e *examination) checkBudgets(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
 	budgets, err := e.Client.PolicyV1().PodDisruptionBudgets(set.Namespace).List(ctx, metav1.ListOptions{})
-	if e.exists(err) != guard.Yes || len(budgets.Items) < 2 {
+	if e.exists(err) != snapshot.Yes || len(budgets.Items) < 2 {
 		return nil
 	}
 	var pods []*corev1.Pod
 	s := plugin.ReadSet(set)
 	for i := range s.PodCount() {
 		pod, err := e.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(i), metav1.GetOptions{})
-		if e.exists(err) == guard.Yes { // otherwise the labels of the template stand for it
+		if e.exists(err) == snapshot.Yes { // otherwise the labels of the template stand for it
 			pods = append(pods, pod)
 		}
 	}

@@ -8,13 +8,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // examination has what several checks need. Each check reads the rest by itself.
@@ -28,16 +28,16 @@ type examination struct {
 
 // exists converts the error of a GET request into the answer whether the object exists. The answer is
 // Unknown if the user has no right to read the object.
-func (e *examination) exists(err error) guard.Answer {
+func (e *examination) exists(err error) snapshot.Answer {
 	switch {
 	case err == nil:
-		return guard.Yes
+		return snapshot.Yes
 	case apierrors.IsNotFound(err):
-		return guard.No
+		return snapshot.No
 	case !apierrors.IsForbidden(err):
 		e.err = cmp.Or(e.err, plugin.WithRemedy("check the installation", err))
 	}
-	return guard.Unknown
+	return snapshot.Unknown
 }
 
 // managedHere leaves out the StatefulSets of other namespaces, which may have another installation.
@@ -48,7 +48,7 @@ func (e *examination) managedHere() []*appsv1.StatefulSet {
 // settingsOf leaves it to the check of the settings to say why they are not known.
 func (e *examination) settingsOf(ctx context.Context, set *appsv1.StatefulSet) (s settings.Settings, isKnown bool) {
 	text := ""
-	if name := set.Annotations[events.AnnotationConfig]; name != "" {
+	if name := set.Annotations[keys.AnnotationConfig]; name != "" {
 		config, err := e.API.ConfigMap(ctx, set.Namespace, name)
 		if err != nil {
 			return s, false
@@ -102,7 +102,7 @@ func newExamination(ctx context.Context, c *plugin.Cluster, name string, allName
 			continue
 		}
 		e.sets = append(e.sets, &set)
-		if !events.IsManaged(set.Labels) {
+		if !keys.IsManaged(set.Labels) {
 			continue
 		}
 		e.managed = append(e.managed, &set)
@@ -120,7 +120,7 @@ func (e *examination) checkNamed(name string) check.Finding {
 	subject, status := e.Namespace+"/"+name, e.Flags.PluginCommand("status", e.Namespace, name)
 	if len(e.managed) > 0 {
 		return check.Finding{Check: "Managed", Severity: check.Passed, Code: "Passed", Commands: []string{status},
-			What: subject + " has the label " + events.LabelManaged + ". Its members were not asked; this command does that"}
+			What: subject + " has the label " + keys.LabelManaged + ". Its members were not asked; this command does that"}
 	}
 	return check.Finding{Check: "Managed", Severity: check.Warn, Code: "NotManaged", What: "etcdroll does not manage " + subject,
 		Remedy:   "to see whether it could, run the command",

@@ -8,9 +8,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // checkOtherNamespaces names the namespaces in the trigger's list that it cannot serve. It only warns, because the
@@ -20,19 +21,19 @@ func (e *examination) checkOtherNamespaces(ctx context.Context) (list []check.Fi
 	rights := slices.DeleteFunc(neededByEveryStatefulSet(), func(r install.Right) bool { return r.Account != install.TriggerName })
 	var hidden []string
 	for _, namespace := range in.Settings.Namespaces() {
-		if namespace == e.Namespace || !guard.IsPlainName(namespace) { // such as install.Unreadable, or $(VARIABLE)
+		if namespace == e.Namespace || !advice.IsPlainName(namespace) { // such as install.Unreadable, or $(VARIABLE)
 			continue
 		}
 		mayRead, err := in.MayIn(ctx, namespace, rights)
 		e.err = cmp.Or(e.err, err)
-		if mayRead == guard.Yes {
+		if mayRead == snapshot.Yes {
 			continue
 		}
 		_, err = e.Client.CoreV1().Namespaces().Get(ctx, namespace, metav1.GetOptions{})
 		switch {
-		case e.exists(err) == guard.No:
+		case e.exists(err) == snapshot.No:
 			list = append(list, e.notServed("NamespaceMissing", namespace, "it does not exist", "create it, and then "))
-		case mayRead == guard.No:
+		case mayRead == snapshot.No:
 			list = append(list, e.notServed("NamespaceUnreadable", namespace, "it may not list and watch its StatefulSets and pods", ""))
 		default:
 			hidden = append(hidden, namespace)
@@ -47,7 +48,7 @@ func (e *examination) checkOtherNamespaces(ctx context.Context) (list []check.Fi
 }
 
 // notServed offers both ways out, because only a person knows whether the namespace is still needed.
-func (e *examination) notServed(code guard.Code, namespace, why, first string) check.Finding {
+func (e *examination) notServed(code snapshot.Code, namespace, why, first string) check.Finding {
 	found := e.installation.Restore(check.Finding{Severity: check.Warn, Code: code,
 		What: "the trigger does not serve namespace " + namespace + " of its list, because " + why + ". So no rollout begins in a wave above 0"})
 	remove := e.installation.Change("remove "+namespace+" from namespaces", "remove "+namespace+" from the list etcdroll-namespaces in your kustomization")

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -71,13 +71,13 @@ func (e *examination) checkWayToMembers(ctx context.Context, function, member ne
 // may ignore it, or allow the connection by a rule of its own kind.
 func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Finding) []check.Finding {
 	o := observe.Read(set, nil, e.Clock())
-	blind, blocks := plugin.BlindFunction(o), o.Status.Reason == roll.ReasonNoMemberAnswers
+	blind, blocks := plugin.BlindFunction(o), o.Status.Reason == rollout.ReasonNoMemberAnswers
 	isCurrent := blocks || blind != "" && o.Now.Sub(o.Record.Blind.Checked) < 5*time.Minute
 	found := check.Finding{Severity: check.Warn, Code: "MembersNotReached", What: blind,
 		Remedy: "let the function reach the client port (NetworkPolicies, firewalls, a service mesh) and read etcd's Secrets. " +
 			"The next rollout or drain checks again. To see the errors: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)}
 	switch {
-	case o.Blocked() && o.Status.Reason == roll.ReasonMemberUnreachable:
+	case o.Blocked() && o.Status.Reason == rollout.ReasonMemberUnreachable:
 		found.What = "the function reports that a member of " + set.Namespace + "/" + set.Name + " does not answer it, although its pod is Ready"
 		found.Remedy = "find out whether that member or the function's network is at fault: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)
 	case blind == "" && !blocks:

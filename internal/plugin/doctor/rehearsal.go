@@ -8,9 +8,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
@@ -25,7 +25,7 @@ func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSe
 // lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.
 func (e *examination) lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
 	record := observe.Read(set, nil, e.Clock()).Record
-	var last roll.Jobs
+	var last rollout.Jobs
 	for _, rollout := range append(record.History, record.Summary()) {
 		if rollout.Jobs.Begun() {
 			last = rollout.Jobs

@@ -8,7 +8,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const brokerName = "etcdroll"
@@ -70,9 +70,9 @@ func (e *examination) checkBroker(ctx context.Context, sink *url.URL) (list []ch
 		name := resource.GroupResource().String() + "/" + part
 		object, err := install.GetKnative(ctx, e.Cluster, resource, e.installation.Namespace, part)
 		switch exists := e.exists(err); {
-		case exists == guard.Unknown:
+		case exists == snapshot.Unknown:
 			return append(list, notChecked("and you may not read "+name)...)
-		case exists == guard.No:
+		case exists == snapshot.No:
 			list = append(list, e.installation.Restore(check.Finding{Severity: check.Stop, Code: "BrokerNotReady",
 				What: name + " is missing, so events do not reach the function"}))
 		case object.WhyNotReady() != "":

@@ -10,13 +10,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -25,7 +25,7 @@ import (
 // wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
 // remove would let the next template restart the members unguarded.
 func wasManaged(set *appsv1.StatefulSet) bool {
-	return set.Annotations[events.AnnotationPhase] != "" || set.Annotations[events.AnnotationRollout] != ""
+	return set.Annotations[keys.AnnotationPhase] != "" || set.Annotations[keys.AnnotationRollout] != ""
 }
 
 // checkServed reports StatefulSets that have the label of etcdroll, although no installation manages
@@ -38,11 +38,11 @@ func (e *examination) checkServed() []check.Finding {
 		found := check.Finding{Severity: check.Stop, Code: "NamespaceNotServed",
 			What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace"}
 		switch {
-		case in.Found == guard.Yes && watched == guard.Yes:
+		case in.Found == snapshot.Yes && watched == snapshot.Yes:
 			continue
-		case in.Found != guard.Unknown && watched == guard.No:
+		case in.Found != snapshot.Unknown && watched == snapshot.No:
 			found.Remedy = in.AddNamespace(set.Namespace)
-		case in.Found != guard.No:
+		case in.Found != snapshot.No:
 			found = e.noRight("see whether etcdroll is installed for " + name)
 		case set.Namespace == e.Namespace: // checkInstalled has the remedy
 			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
@@ -68,7 +68,7 @@ func (e *examination) checkForgotten() []check.Finding {
 		adopt := e.Flags.PluginCommand("adopt", s.Namespace, s.Name)
 		if ownership.LostLabel(set) && !s.LockedByPartition() {
 			list = append(list, check.Finding{Severity: check.Warn, Code: "LabelLost", Commands: []string{adopt},
-				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, events.LabelManaged),
+				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, keys.LabelManaged),
 				Remedy: "if you want that, run: " + e.Flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
 		}
 		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
@@ -91,17 +91,17 @@ func (e *examination) checkForgotten() []check.Finding {
 func (e *examination) checkFlux() []check.Finding {
 	var list []check.Finding
 	for _, set := range e.managed {
-		keys := plugin.KeysThatFluxRemoves(set)
-		if len(keys) == 0 || !plugin.IsAppliedByFlux(set) {
+		names := plugin.KeysThatFluxRemoves(set)
+		if len(names) == 0 || !plugin.IsAppliedByFlux(set) {
 			continue
 		}
 		verb := "adopt"
-		if events.IsPaused(set.Annotations) { // adopt would advise to end the pause
+		if keys.IsPaused(set.Annotations) { // adopt would advise to end the pause
 			verb = "pause"
 		}
 		list = append(list, check.Finding{Severity: check.Stop, Code: "OldFieldManager",
 			What: fmt.Sprintf("Flux removes %s from %s/%s unless Git has them, because the name of their field manager begins with \"kubectl\"",
-				strings.Join(keys, ", "), set.Namespace, set.Name),
+				strings.Join(names, ", "), set.Namespace, set.Name),
 			Remedy:   "move them to the field manager " + plugin.FieldManager + " with the command",
 			Commands: []string{e.Flags.PluginCommand(verb, set.Namespace, set.Name)}})
 	}

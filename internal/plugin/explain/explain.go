@@ -8,12 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -33,10 +35,10 @@ type explanation struct {
 	// Override is the command that waives a gate or a finding.
 	Override string `json:"override,omitempty"`
 
-	advice guard.Advice
+	advice advice.Advice
 }
 
-func newExplanation(kind, name, meaning string, advice guard.Advice) explanation {
+func newExplanation(kind, name, meaning string, advice advice.Advice) explanation {
 	return explanation{Name: name, Kind: kind, Meaning: meaning, Remedy: advice.String(), advice: advice}
 }
 
@@ -82,7 +84,7 @@ func explain(c *plugin.CLI, args []string) error {
 			if e.Kind == "finding" {
 				text = "If it does no harm, set FINDING to its name as status prints it, and REASON to why."
 			}
-			advice := guard.Say(text).Run("To override it, in place of all other overrides", e.Override)
+			advice := advice.Say(text).Run("To override it, in place of all other overrides", e.Override)
 			c.PrintLines(plugin.AdviceLines(c.Style(), "Last resort: ", "  ", advice))
 		}
 	}
@@ -127,10 +129,10 @@ func explanations() []explanation {
 		list = append(list, e)
 	}
 	// An override names the rehearsal like a gate.
-	list = append(list, newExplanation("gate", string(roll.RehearsalGate),
-		"passes when a Job has tried the next pod, if the setting rehearse asks for this.", roll.Explain(roll.ReasonRehearsalFailed).Advice))
+	list = append(list, newExplanation("gate", string(rollout.RehearsalGate),
+		"passes when a Job has tried the next pod, if the setting rehearse asks for this.", roll.Explain(rollout.ReasonRehearsalFailed).Advice))
 	for _, c := range guard.Causes() {
-		e := newExplanation("finding", string(c.Code), c.Meaning+" (gate "+string(c.Gate)+").", guard.Say(c.SafeWay+"."))
+		e := newExplanation("finding", string(c.Code), c.Meaning+" (gate "+string(c.Gate)+").", advice.Say(c.SafeWay+"."))
 		e.Override = overrideCommand("gate=" + string(c.Gate) + ",finding=${FINDING:?}")
 		list = append(list, e)
 	}
@@ -143,7 +145,7 @@ func explanations() []explanation {
 	}
 	defaults := settings.Defaults()
 	for _, s := range defaults.Explain() {
-		list = append(list, newExplanation("setting", s.Key, s.About+".", guard.Advice{}))
+		list = append(list, newExplanation("setting", s.Key, s.About+".", advice.Advice{}))
 	}
 	return list
 }
@@ -155,13 +157,13 @@ func names() []string {
 // overrideCommand lasts until midnight. It fails unless a person has set its variables.
 func overrideCommand(what string) string {
 	const revision = `$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')`
-	return "kubectl annotate statefulset NAME " + plugin.FieldManagerFlag + " --overwrite " + events.AnnotationOverride +
+	return "kubectl annotate statefulset NAME " + plugin.FieldManagerFlag + " --overwrite " + keys.AnnotationOverride +
 		`="` + what + ",revision=" + revision + `,until=$(date -u +%FT23:59:59Z),reason=${REASON:?}"`
 }
 
 func parseEntry(line string) explanation {
 	parts := strings.SplitN(strings.TrimSpace(line), " ", 3)
-	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), guard.Advice{}
+	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), advice.Advice{}
 	if kind == "alert" {
 		advice.Text = "Follow " + runbook.Address + strings.ToLower(name)
 	}

@@ -14,27 +14,28 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // history is what the command history shows of a StatefulSet.
 type history struct {
-	Namespace string              `json:"namespace"`
-	Name      string              `json:"name"`
-	Rollouts  []roll.Summary      `json:"rollouts"`                       // the oldest first; the last one may still be running
-	Targets   []roll.SeenRevision `json:"targetsOfTheLastHour,omitempty"` // if the template has changed during the running rollout
-	Events    []rolloutEvent      `json:"recent"`
-	Changes   [][]string          `json:"changes,omitempty"` // for each of Rollouts
-	Notes     []string            `json:"notes,omitempty"`
+	Namespace string                 `json:"namespace"`
+	Name      string                 `json:"name"`
+	Rollouts  []rollout.Summary      `json:"rollouts"`                       // the oldest first; the last one may still be running
+	Targets   []rollout.SeenRevision `json:"targetsOfTheLastHour,omitempty"` // if the template has changed during the running rollout
+	Events    []rolloutEvent         `json:"recent"`
+	Changes   [][]string             `json:"changes,omitempty"` // for each of Rollouts
+	Notes     []string               `json:"notes,omitempty"`
 
 	observed roll.Observed
 }
@@ -58,7 +59,7 @@ Kubernetes deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
-		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return printHistory(command.Context(), c, strings.Join(args, ""), maxEvents, command.Flags().Changed("events"))
 		},
@@ -74,7 +75,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 		return err
 	}
 	observed := observe.Read(set, nil, cluster.Clock())
-	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), observed: observed}
+	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]rollout.Summary{}, observed.Record.History...), observed: observed}
 	if r := observed.Record; report.HasRollout(observed) {
 		h.Rollouts = append(h.Rollouts, r.Summary())
 		if len(r.RecentRevisions) > 1 {
@@ -110,7 +111,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 }
 
 // dropOffers takes the commands that delete a pod off old messages. They were safe then, and may not be now.
-func dropOffers(stops []roll.Stop) {
+func dropOffers(stops []rollout.Stop) {
 	for i := range stops {
 		stops[i].Message, _ = deletion.Cut(stops[i].Message)
 	}
@@ -118,7 +119,7 @@ func dropOffers(stops []roll.Stop) {
 
 // readEvents returns the Events of roll-fn about the StatefulSet, the oldest first. It
 // leaves out those about an earlier StatefulSet with the same name.
-func readEvents(ctx context.Context, c *plugin.Cluster, set guard.Set) ([]rolloutEvent, error) {
+func readEvents(ctx context.Context, c *plugin.Cluster, set snapshot.Set) ([]rolloutEvent, error) {
 	found := []rolloutEvent{} // not nil, because JSON would show null
 	aboutSet := fields.Set{"involvedObject.kind": "StatefulSet", "involvedObject.name": set.Name}.AsSelector().String()
 	list, err := c.Client.CoreV1().Events(set.Namespace).List(ctx, metav1.ListOptions{FieldSelector: aboutSet})
@@ -126,7 +127,7 @@ func readEvents(ctx context.Context, c *plugin.Cluster, set guard.Set) ([]rollou
 		return found, err
 	}
 	for _, e := range list.Items {
-		if e.ReportingController != events.ReportingController || string(e.InvolvedObject.UID) != set.UID {
+		if e.ReportingController != keys.ReportingController || string(e.InvolvedObject.UID) != set.UID {
 			continue
 		}
 		at := cmp.Or(e.EventTime.Time, e.LastTimestamp.Time, e.CreationTimestamp.Time) // Kubernetes requires none of them
@@ -149,8 +150,8 @@ func (h history) lines(style terminal.Style) []string {
 	}
 	for i, r := range h.Rollouts {
 		// A member that is replaced between two rollouts is stored with the earlier one.
-		var later []roll.ReplacedMember
-		if n := slices.IndexFunc(r.Replaced, func(m roll.ReplacedMember) bool { return m.At.After(r.Ended) }); n >= 0 && !r.Ended.IsZero() {
+		var later []rollout.ReplacedMember
+		if n := slices.IndexFunc(r.Replaced, func(m rollout.ReplacedMember) bool { return m.At.After(r.Ended) }); n >= 0 && !r.Ended.IsZero() {
 			r.Replaced, later = r.Replaced[:n], r.Replaced[n:]
 		}
 		isFirst := i == 0 && len(h.Rollouts) < stored.HistoryLength
@@ -162,7 +163,7 @@ func (h history) lines(style terminal.Style) []string {
 		} else {
 			lines = append(lines, h.rolloutLines(r, h.Changes[i], style)...)
 		}
-		for _, happening := range report.StoryOf(roll.Summary{Replaced: later}, h.observed).Happenings() {
+		for _, happening := range report.StoryOf(rollout.Summary{Replaced: later}, h.observed).Happenings() {
 			lines = append(lines, "  "+happening.Text+" at "+timestamp(happening.At))
 		}
 	}
@@ -187,7 +188,7 @@ func (h history) lines(style terminal.Style) []string {
 	return lines
 }
 
-func (h history) rolloutLines(r roll.Summary, changes []string, style terminal.Style) []string {
+func (h history) rolloutLines(r rollout.Summary, changes []string, style terminal.Style) []string {
 	story := report.StoryOf(r, h.observed)
 	lines := []string{fmt.Sprintf("  rollout to %s, begun at %s", r.Target, timestamp(r.Started))}
 	for _, change := range changes {
@@ -202,7 +203,7 @@ func (h history) rolloutLines(r roll.Summary, changes []string, style terminal.S
 }
 
 // keptAllPods says that r has only waited for the members, as after a drain. The function stores that like a rollout.
-func keptAllPods(before, r roll.Summary) bool {
+func keptAllPods(before, r rollout.Summary) bool {
 	hasRestarted := len(r.Pods) > 0 || r.Restarted
 	return hasConverged(before) && before.Target == r.Target && !hasRestarted && len(r.Stops) > 0
 }
@@ -221,8 +222,8 @@ func happeningLines(story report.Story, style terminal.Style) (lines []string) {
 }
 
 // stopDetails needs the end of the rollout, because that can come during a halt.
-func stopDetails(s roll.Stop, ended time.Time) (text string) {
-	if s.Phase == roll.PhasePending || s.Reason == roll.ReasonNotApproved {
+func stopDetails(s rollout.Stop, ended time.Time) (text string) {
+	if s.Phase == rollout.PhasePending || s.Reason == rollout.ReasonNotApproved {
 		text = " (" + string(s.Reason) + ")"
 	}
 	if until := cmp.Or(s.Until, ended); !until.IsZero() {
@@ -230,14 +231,14 @@ func stopDetails(s roll.Stop, ended time.Time) (text string) {
 	}
 	// The command of an old message would read as something still to do.
 	message, _ := plugin.SplitMessage(terminal.OneLine(s.Message))
-	if message == "" || s.Reason == roll.ReasonPaused {
+	if message == "" || s.Reason == rollout.ReasonPaused {
 		return text
 	}
 	return text + ": " + message
 }
 
 // jobLines shows what the rehearsals have tried. A failure is among the stops.
-func jobLines(jobs roll.Jobs, style terminal.Style) (lines []string) {
+func jobLines(jobs rollout.Jobs, style terminal.Style) (lines []string) {
 	if jobs.Rehearsals > 0 {
 		lines = append(lines, fmt.Sprintf("    rehearsals passed: %d", jobs.Rehearsals))
 	}
@@ -250,7 +251,7 @@ func jobLines(jobs roll.Jobs, style terminal.Style) (lines []string) {
 	return lines
 }
 
-func hasConverged(r roll.Summary) bool { return !r.Ended.IsZero() && !r.Superseded }
+func hasConverged(r rollout.Summary) bool { return !r.Ended.IsZero() && !r.Superseded }
 
 // result says how the rollout has ended, or that it has not.
 func result(s report.Story) string {

@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // routine are the reasons of the normal Events that the story of a rollout sums up.
@@ -21,11 +21,11 @@ const eventLag = 2 * time.Second
 // tells says that the lines of a rollout have what the Event says.
 func (h history) tells(e rolloutEvent) bool {
 	isNormal := e.Type == corev1.EventTypeNormal
-	isItsStop := func(s roll.Stop) bool {
+	isItsStop := func(s rollout.Stop) bool {
 		// The cause of a block can change while it lasts, and the record has only one message.
 		return isNormal && e.Reason == string(s.Reason) || e.Note == string(s.Reason)+": "+s.Message
 	}
-	return slices.ContainsFunc(h.Rollouts, func(r roll.Summary) bool {
+	return slices.ContainsFunc(h.Rollouts, func(r rollout.Summary) bool {
 		isLater := !r.Ended.IsZero() && e.At.After(r.Ended.Add(eventLag))
 		if isLater || e.At.Before(r.Started) {
 			return false

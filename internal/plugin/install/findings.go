@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const installGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/install.md"
@@ -24,7 +24,7 @@ func (in *Installation) NotInstalled() check.Finding {
 	found := check.Finding{Severity: check.Stop, Code: "NotInstalled",
 		What: fmt.Sprintf("etcdroll is not installed for namespace %s"+neverStarts, namespace)}
 	switch {
-	case in.Settings.Watches(namespace) == guard.No:
+	case in.Settings.Watches(namespace) == snapshot.No:
 		found.Remedy = in.AddNamespace(namespace)
 	case in.hasLostItsRelease():
 		found.Remedy = "nothing is left in namespace " + in.Namespace + ", where Helm had kept the release " + in.installer.release +

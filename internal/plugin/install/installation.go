@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // etcdroll has two programs: the trigger notices changes, and the function (roll-fn) replaces pods.
@@ -25,10 +25,10 @@ const (
 
 // Installation describes the trigger and the function that manage a namespace.
 type Installation struct {
-	Namespace  string       // in which they run
-	Found      guard.Answer // Unknown if the user has no right to look for them
-	Missing    string       // the first part that does not exist; or ""
-	HasObjects bool         // at least one object of an installation exists
+	Namespace  string          // in which they run
+	Found      snapshot.Answer // Unknown if the user has no right to look for them
+	Missing    string          // the first part that does not exist; or ""
+	HasObjects bool            // at least one object of an installation exists
 	// ForOthers says that a whole installation runs in the namespace, but manages only other ones. Found is then No.
 	ForOthers bool
 	Updating  []string                  // Deployments with an available pod, but not all pods are new and available
@@ -53,7 +53,7 @@ type Right struct {
 	Group                string // API group of the resource
 	Verb, Resource, Name string // an empty name means all objects
 	Subresource          string
-	Allowed              guard.Answer
+	Allowed              snapshot.Answer
 }
 
 // Find finds the installation that manages the namespace, and checks whether it has
@@ -77,13 +77,13 @@ func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation
 		return nil, err
 	}
 	if apierrors.IsNotFound(err) {
-		in.ForOthers = in.Found == guard.Yes && in.Settings.Watches(c.Namespace) == guard.No
-		in.Found, in.Missing = guard.No, err.Error()
+		in.ForOthers = in.Found == snapshot.Yes && in.Settings.Watches(c.Namespace) == snapshot.No
+		in.Found, in.Missing = snapshot.No, err.Error()
 	}
 	switch {
-	case in.Found == guard.No && forbidden: // the installation may run in another namespace
-		in.Found = guard.Unknown
-	case in.Found == guard.No:
+	case in.Found == snapshot.No && forbidden: // the installation may run in another namespace
+		in.Found = snapshot.Unknown
+	case in.Found == snapshot.No:
 		in.findRemains(ctx)
 	default:
 		for i, r := range in.Rights {
@@ -142,11 +142,11 @@ func (in *Installation) findParts(ctx context.Context) error {
 	err := in.readParts(ctx)
 	switch {
 	case err == nil:
-		in.Found = guard.Yes
+		in.Found = snapshot.Yes
 	case apierrors.IsNotFound(err):
-		in.Found, in.Missing = guard.No, err.Error()
+		in.Found, in.Missing = snapshot.No, err.Error()
 	case apierrors.IsForbidden(err):
-		in.Found = guard.Unknown
+		in.Found = snapshot.Unknown
 	default:
 		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
 	}
@@ -202,17 +202,17 @@ func (in *Installation) readDeployment(ctx context.Context, name string) error {
 }
 
 // MayIn says whether the installation has all these rights in the namespace.
-func (in *Installation) MayIn(ctx context.Context, namespace string, rights []Right) (guard.Answer, error) {
+func (in *Installation) MayIn(ctx context.Context, namespace string, rights []Right) (snapshot.Answer, error) {
 	for _, r := range rights {
-		if allowed, err := in.review(ctx, namespace, r); allowed != guard.Yes {
+		if allowed, err := in.review(ctx, namespace, r); allowed != snapshot.Yes {
 			return allowed, err
 		}
 	}
-	return guard.Yes, nil
+	return snapshot.Yes, nil
 }
 
 // review asks the API server whether the ServiceAccount has the right. The answer is Unknown if the user may not ask.
-func (in *Installation) review(ctx context.Context, namespace string, r Right) (guard.Answer, error) {
+func (in *Installation) review(ctx context.Context, namespace string, r Right) (snapshot.Answer, error) {
 	account := fmt.Sprintf("system:serviceaccount:%s:%s", in.Namespace, cmp.Or(r.Account, FunctionName))
 	// Kubernetes puts every ServiceAccount into these groups, and a RoleBinding can name a group.
 	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + in.Namespace, "system:authenticated"}
@@ -227,11 +227,11 @@ func (in *Installation) review(ctx context.Context, namespace string, r Right) (
 	}, metav1.CreateOptions{})
 	switch {
 	case apierrors.IsForbidden(err):
-		return guard.Unknown, nil
+		return snapshot.Unknown, nil
 	case err != nil:
-		return guard.Unknown, plugin.WithRemedy("check the permissions of "+account, err)
+		return snapshot.Unknown, plugin.WithRemedy("check the permissions of "+account, err)
 	case review.Status.Allowed:
-		return guard.Yes, nil
+		return snapshot.Yes, nil
 	}
-	return guard.No, nil
+	return snapshot.No, nil
 }

@@ -9,11 +9,11 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // JobNotes says that the settings of a StatefulSet need Jobs, which the function may not create.
-func (in *Installation) JobNotes(ctx context.Context, set string, limits guard.Limits) []check.Finding {
+func (in *Installation) JobNotes(ctx context.Context, set string, limits snapshot.Limits) []check.Finding {
 	var used []string
 	value, component := "set jobs=true", "add the component jobs to your kustomization"
 	if limits.Rehearse {
@@ -28,9 +28,9 @@ func (in *Installation) JobNotes(ctx context.Context, set string, limits guard.L
 	}
 	uses := fmt.Sprintf("%s/%s uses %s", in.cluster.Namespace, set, strings.Join(used, " and "))
 	switch in.may(ctx, createJobs) {
-	case guard.Yes:
+	case snapshot.Yes:
 		return in.unlistedHooks(ctx, set, limits)
-	case guard.No:
+	case snapshot.No:
 		return []check.Finding{{Severity: check.Note, Code: "MayNotCreateJobs",
 			What: uses + ", but etcdroll may not create Jobs. So its rollouts will be blocked", Remedy: in.Change(value, component)}}
 	default:
@@ -41,7 +41,7 @@ func (in *Installation) JobNotes(ctx context.Context, set string, limits guard.L
 
 // unlistedHooks reads the bindings of the admission policy, which an access review does not show. Each CronJob that the
 // installation lists has one.
-func (in *Installation) unlistedHooks(ctx context.Context, set string, limits guard.Limits) (list []check.Finding) {
+func (in *Installation) unlistedHooks(ctx context.Context, set string, limits snapshot.Limits) (list []check.Finding) {
 	hooks := slices.Compact(strings.Fields(limits.BeforeHook + " " + limits.AfterEachHook))
 	if len(hooks) == 0 {
 		return nil

@@ -12,25 +12,25 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Mistakes finds what is wrong with the keys and the settings of a managed StatefulSet. The function notices this only
 // at the next rollout, because it leaves an idle StatefulSet alone.
 func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (list []check.Finding) {
-	warn := func(code guard.Code, what, remedy string) {
+	warn := func(code snapshot.Code, what, remedy string) {
 		list = append(list, check.Finding{Check: "Settings", Severity: check.Warn, Code: code, What: set.Namespace + "/" + set.Name + ": " + what, Remedy: remedy})
 	}
 	for _, f := range check.Metadata(set) {
 		warn(f.Code, f.What, f.Remedy)
 	}
-	name, usual := set.Annotations[events.AnnotationConfig], set.Name+"-etcdroll"
+	name, usual := set.Annotations[keys.AnnotationConfig], set.Name+"-etcdroll"
 	if _, err := c.API.ConfigMap(ctx, set.Namespace, usual); err == nil && name != usual {
-		warn("ConfigNotNamed", "ConfigMap "+usual+" has no effect", "name it in the annotation "+events.AnnotationConfig+" of the StatefulSet, or delete it")
+		warn("ConfigNotNamed", "ConfigMap "+usual+" has no effect", "name it in the annotation "+keys.AnnotationConfig+" of the StatefulSet, or delete it")
 	}
 	if name == "" {
 		return list
@@ -45,12 +45,12 @@ func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *ap
 		problem = settings.Invalid("there is no ConfigMap %s with the key %s", safetext.Quoted(name), settings.ConfigKey)
 	}
 	if problem != nil {
-		warn(guard.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")
+		warn(snapshot.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")
 	}
 	for _, f := range HookMistakes(ctx, c, set, strings.Fields(s.Limits.BeforeHook+" "+s.Limits.AfterEachHook)) {
 		warn(f.Code, f.What, f.Remedy)
 	}
-	if in != nil && in.Found != guard.No {
+	if in != nil && in.Found != snapshot.No {
 		list = append(list, in.JobNotes(ctx, set.Name, s.Limits)...)
 	}
 	return list
@@ -66,7 +66,7 @@ func HookMistakes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 		case err == nil && credentials.ForeignCronJob(cronJob, set) != "":
 			list = append(list, check.Finding{Severity: check.Warn, Code: "JobRefused",
 				What:   "a hook names CronJob " + hook + ", which does not allow that. So its rollouts will be blocked",
-				Remedy: "add " + set.Name + " to the CronJob's annotation " + events.AnnotationStatefulSet})
+				Remedy: "add " + set.Name + " to the CronJob's annotation " + keys.AnnotationStatefulSet})
 		}
 	}
 	return list

@@ -10,17 +10,17 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file finds the faults of etcdroll that the function cannot report. What the user may not read gives no finding.
 
 // CodeNotRunning is the code of the finding of Stopped.
-const CodeNotRunning guard.Code = "NotRunning"
+const CodeNotRunning snapshot.Code = "NotRunning"
 
 // obstacleTimeout keeps a slow API server, or a webhook that hangs, from holding back the state of the members.
 const obstacleTimeout = 3 * time.Second
@@ -62,15 +62,15 @@ func (v *FunctionView) Stopped(ctx context.Context, isOverdue bool) *check.Findi
 	in := v.find()
 	namespace, why := in.cluster.Namespace, ""
 	switch stopped := in.NotRunning(); {
-	case in.Found == guard.No && !isOverdue && in.ByHand():
+	case in.Found == snapshot.No && !isOverdue && in.ByHand():
 		return nil
-	case in.Found == guard.No:
+	case in.Found == snapshot.No:
 		why = "it is not installed for namespace " + namespace
 	case len(stopped) > 0:
 		why = strings.TrimSuffix(stopped[0].What, neverStarts)
-	case in.Found == guard.Unknown:
+	case in.Found == snapshot.Unknown:
 		return nil
-	case in.Settings.Watches(namespace) == guard.No, in.FunctionRefuses(namespace):
+	case in.Settings.Watches(namespace) == snapshot.No, in.FunctionRefuses(namespace):
 		why = "the installation in namespace " + in.Namespace + " does not manage namespace " + namespace
 	case isOverdue && in.hasLostLease(ctx):
 		why = "no trigger in namespace " + in.Namespace + " renews its Lease"
@@ -105,6 +105,6 @@ func IsRenewed(lease coordinationv1.LeaseSpec, now time.Time) bool {
 func HasJustWritten(set *appsv1.StatefulSet, now time.Time) bool {
 	const usualSilence = 30 * time.Second
 	return slices.ContainsFunc(set.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == events.FieldManager && entry.Time != nil && now.Sub(entry.Time.Time) < usualSilence
+		return entry.Manager == keys.FieldManager && entry.Time != nil && now.Sub(entry.Time.Time) < usualSilence
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 const ownersGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/install.md#if-you-own-only-a-namespace"
@@ -18,7 +18,7 @@ const ownersGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/install
 // Protection is a part of the default installation that can be left out. Rollouts work without it.
 type Protection struct {
 	Name    string // its chart value, or its setting
-	IsOn    guard.Answer
+	IsOn    snapshot.Answer
 	Without string // what can happen then
 }
 
@@ -29,7 +29,7 @@ type Protections []Protection
 func (in *Installation) Protections(ctx context.Context) Protections {
 	_, seesFunction := in.Pods[FunctionName]
 	return Protections{
-		{"evictions", answer(in.Found == guard.Yes, in.Settings.ReviewsEvictions()), "a node drain can stop several members at once"},
+		{"evictions", answer(in.Found == snapshot.Yes, in.Settings.ReviewsEvictions()), "a node drain can stop several members at once"},
 		{"lockPolicy", hasLockPolicy(ctx, in.cluster), "kubectl replace or partition: 0 restarts pods unchecked"},
 		{"jobs", in.may(ctx, createJobs), "no rehearsal or hook can run"},
 		{"rehearse", answer(seesFunction, in.rehearses()), "a member stops before its new template is tried"},
@@ -40,22 +40,22 @@ func (in *Installation) Protections(ctx context.Context) Protections {
 	}
 }
 
-func answer(isKnown, isSo bool) guard.Answer {
+func answer(isKnown, isSo bool) snapshot.Answer {
 	switch {
 	case !isKnown:
-		return guard.Unknown
+		return snapshot.Unknown
 	case isSo:
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
-func (in *Installation) limitsFunction(ctx context.Context) guard.Answer {
+func (in *Installation) limitsFunction(ctx context.Context) snapshot.Answer {
 	isKnown := in.KnowsAccount()
 	for _, name := range []string{"etcdroll-function-changes", "etcdroll-function-changes-" + in.Namespace} {
 		_, err := in.cluster.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, name, metav1.GetOptions{})
 		if err == nil {
-			return guard.Yes
+			return snapshot.Yes
 		}
 		isKnown = isKnown && apierrors.IsNotFound(err)
 	}
@@ -64,14 +64,14 @@ func (in *Installation) limitsFunction(ctx context.Context) guard.Answer {
 
 // AreOn says that the protections with these names are known to be on.
 func (list Protections) AreOn(names ...string) bool {
-	return !slices.ContainsFunc(list, func(p Protection) bool { return slices.Contains(names, p.Name) && p.IsOn != guard.Yes })
+	return !slices.ContainsFunc(list, func(p Protection) bool { return slices.Contains(names, p.Name) && p.IsOn != snapshot.Yes })
 }
 
 // NoteAbout is one note for all protections that are not known to be on, or none.
 func (in *Installation) NoteAbout(list Protections) []check.Finding {
 	var off, sentences []string
 	for _, p := range list {
-		if p.IsOn == guard.No {
+		if p.IsOn == snapshot.No {
 			off = append(off, p.Name+" ("+p.Without+")")
 		}
 	}
@@ -83,7 +83,7 @@ func (in *Installation) NoteAbout(list Protections) []check.Finding {
 			in.Change("turn on recommended and these protections", "base your kustomization on config/default") +
 			". If you own only a namespace, see " + ownersGuide
 	}
-	if unknown := lookup.Where(list, func(p Protection) bool { return p.IsOn == guard.Unknown }); len(unknown) > 0 {
+	if unknown := lookup.Where(list, func(p Protection) bool { return p.IsOn == snapshot.Unknown }); len(unknown) > 0 {
 		names := lookup.Map(unknown, func(p Protection) string { return p.Name })
 		sentences = append(sentences, "you may not see whether these protections are on: "+strings.Join(names, ", "))
 	}

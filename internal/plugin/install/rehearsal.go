@@ -9,24 +9,24 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // AdmitRehearsals is the remedy for a namespace that turns a rehearsal away.
 const AdmitRehearsals = "for a quota or full nodes, leave room for one more member. From a policy, exempt the label " +
-	events.LabelJob + "=rehearsal. If a policy adds labels or annotations to pods, " +
+	keys.LabelJob + "=rehearsal. If a policy adds labels or annotations to pods, " +
 	"list their keys in the chart value rehearsalKeys"
 
 // RehearsalNotes says what the namespace would leave of the next rehearsal. It makes dry runs as the user.
 func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, s settings.Settings) []check.Finding {
-	if in.Found == guard.No {
+	if in.Found == snapshot.No {
 		return nil
 	}
 	optional := !s.IsConfigured("rehearse")
@@ -46,7 +46,7 @@ func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, s
 		})
 	}
 	name := set.Namespace + "/" + set.Name
-	note := func(code guard.Code, what, remedy string) []check.Finding {
+	note := func(code snapshot.Code, what, remedy string) []check.Finding {
 		return []check.Finding{{Severity: check.Note, Code: code, What: what, Remedy: remedy}}
 	}
 	switch {
@@ -71,7 +71,7 @@ func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, s
 // tryJobAndPod creates nothing. Quotas, LimitRanges and most policies see only the pod.
 func tryJobAndPod(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, spec batchv1.JobSpec) error {
 	dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
-	metav1.SetMetaDataLabel(&spec.Template.ObjectMeta, events.LabelJob, string(roll.JobRehearsal))
+	metav1.SetMetaDataLabel(&spec.Template.ObjectMeta, keys.LabelJob, string(rollout.JobRehearsal))
 	job, err := c.Client.BatchV1().Jobs(set.Namespace).Create(ctx, &batchv1.Job{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Name: "etcdroll-rehearsal", Labels: spec.Template.Labels,
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: set.Name, UID: set.UID}},

@@ -13,7 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file finds the optional permissions and policies of an installation. An error only makes the answer unknown.
@@ -26,22 +26,22 @@ var (
 	listServices = Right{Verb: "list", Resource: "services"}
 )
 
-func (in *Installation) may(ctx context.Context, r Right) guard.Answer {
+func (in *Installation) may(ctx context.Context, r Right) snapshot.Answer {
 	if !in.KnowsAccount() {
-		return guard.Unknown
+		return snapshot.Unknown
 	}
 	allowed, _ := in.review(ctx, in.cluster.Namespace, r)
 	return allowed
 }
 
 // RepairRights says whether the function may delete pods, and whether it may patch statefulsets/status.
-func (in *Installation) RepairRights(ctx context.Context) (mayDelete, maySetRevision guard.Answer) {
+func (in *Installation) RepairRights(ctx context.Context) (mayDelete, maySetRevision snapshot.Answer) {
 	return in.may(ctx, deletePods), in.may(ctx, setRevision)
 }
 
 // KnowsAccount reports whether the function's ServiceAccount is known.
 func (in *Installation) KnowsAccount() bool {
-	return in.Found == guard.Yes || in.Found == guard.Unknown && in.HasObjects
+	return in.Found == snapshot.Yes || in.Found == snapshot.Unknown && in.HasObjects
 }
 
 // OnDeleteNotes warns if the right to delete pods is only that of repairPods. An access review does not show its
@@ -56,12 +56,12 @@ func (in *Installation) OnDeleteNotes(ctx context.Context) []check.Finding {
 		Remedy: in.Change("set deletePods=true", "replace the component repair-pods by pod-delete in your kustomization")}}
 }
 
-func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {
-	ifNoneIsFound := guard.No
+func hasLockPolicy(ctx context.Context, c *plugin.Cluster) snapshot.Answer {
+	ifNoneIsFound := snapshot.No
 	exists := func(_ any, err error) bool {
 		// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
 		if err != nil && !apierrors.IsNotFound(err) {
-			ifNoneIsFound = guard.Unknown
+			ifNoneIsFound = snapshot.Unknown
 		}
 		return err == nil
 	}
@@ -70,7 +70,7 @@ func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {
 		for _, b := range bindings.Items {
 			locks := isLockFor(ctx, c, b.Name, b.Spec.MatchResources)
 			if locks && exists(api.MutatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{})) {
-				return guard.Yes
+				return snapshot.Yes
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {
 		for _, b := range bindings.Items {
 			locks := slices.Contains(b.Spec.ValidationActions, admissionv1.Deny) && isLockFor(ctx, c, b.Name, b.Spec.MatchResources)
 			if locks && exists(api.ValidatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{})) {
-				return guard.Yes
+				return snapshot.Yes
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Settings has the environment variables and the flags of a program, such as ETCDROLL_SINK and --sink.
@@ -84,14 +84,14 @@ func (s Settings) Namespaces() []string {
 }
 
 // Watches reports whether the trigger watches the namespace.
-func (s Settings) Watches(namespace string) guard.Answer {
+func (s Settings) Watches(namespace string) snapshot.Answer {
 	switch list := s.Namespaces(); {
 	case slices.Contains(list, Unreadable):
-		return guard.Unknown
+		return snapshot.Unknown
 	case len(list) == 0 || slices.Contains(list, namespace):
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
 // FunctionRefuses reports whether the function is known to refuse the events about a namespace that the trigger watches.
@@ -106,7 +106,7 @@ func (in *Installation) FunctionRefuses(namespace string) bool {
 		return false
 	}
 	allowed := strings.Split(strings.ReplaceAll(cmp.Or(list, in.Namespace), " ", ""), ",")
-	return in.Settings.Watches(namespace) == guard.Yes && !slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
+	return in.Settings.Watches(namespace) == snapshot.Yes && !slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
 }
 
 // rehearses reports whether the function makes rehearse the default.

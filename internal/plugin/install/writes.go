@@ -14,11 +14,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // TryWrites sends an empty write to each StatefulSet as a dry run, which changes nothing. Admission rules of other tools
@@ -30,7 +30,7 @@ func (in *Installation) TryWrites(ctx context.Context, sets ...*appsv1.StatefulS
 	if admissionClient(in.cluster) == nil || !in.KnowsAccount() {
 		return nil
 	}
-	if in.may(ctx, Right{Verb: "patch", Group: appsv1.GroupName, Resource: "statefulsets"}) == guard.No {
+	if in.may(ctx, Right{Verb: "patch", Group: appsv1.GroupName, Resource: "statefulsets"}) == snapshot.No {
 		return nil
 	}
 	mayImpersonate := in.mayImpersonateFunction(ctx)
@@ -124,7 +124,7 @@ func tryWrite(ctx context.Context, client *rest.RESTClient, set *appsv1.Stateful
 			return "", fmt.Errorf("read it: %v", err) // not wrapped, because this is no refusal of the write
 		}
 		// With the version, a write of somebody else in between is a conflict, and does not look like a mutation.
-		patch := client.Patch(types.MergePatchType).Param("dryRun", metav1.DryRunAll).Param("fieldManager", events.FieldManager).
+		patch := client.Patch(types.MergePatchType).Param("dryRun", metav1.DryRunAll).Param("fieldManager", keys.FieldManager).
 			Body(fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q}}`, before.ResourceVersion))
 		if user != "" {
 			patch.SetHeader(authenticationv1.ImpersonateUserHeader, user)

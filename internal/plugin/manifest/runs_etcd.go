@@ -7,15 +7,15 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // IsForEtcdroll reports whether the StatefulSet is marked for etcdroll or runs etcd. The files may also have
 // StatefulSets of other programs, such as Redis.
 func (o Objects) IsForEtcdroll(set *appsv1.StatefulSet) bool {
-	if events.IsManaged(set.Labels) || set.Annotations[events.AnnotationConfig] != "" {
+	if keys.IsManaged(set.Labels) || set.Annotations[keys.AnnotationConfig] != "" {
 		return true
 	}
 	maps := o.ConfigMapsOf(set)

@@ -14,8 +14,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // API replaces the API server for one StatefulSet. It has the objects of the files.
@@ -34,7 +34,7 @@ type API struct {
 
 // Cluster returns a cluster that has only this API, and in which no member answers.
 func (a *API) Cluster() *plugin.Cluster {
-	members := func(guard.Limits) members.API { return noMembers{} }
+	members := func(snapshot.Limits) members.API { return noMembers{} }
 	return &plugin.Cluster{Namespace: a.Set.Namespace, API: a, Clock: time.Now, Members: members}
 }
 

@@ -10,13 +10,15 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Observation is what etcdroll would observe after an apply, as far as files show it.
@@ -32,10 +34,10 @@ type Observation struct {
 func (a *API) Observe(ctx context.Context, after observe.API, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
 	isGenerated := func(secret string) bool { return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret) }
 	o := Observation{gaps: &gaps{isGenerated: isGenerated, missing: sets.New[string](), generated: sets.New[string]()}}
-	if name := set.Annotations[events.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {
+	if name := set.Annotations[keys.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {
 		if _, err := after.ConfigMap(ctx, set.Namespace, name); apierrors.IsNotFound(err) {
 			o.missingSettings = name
-			delete(set.Annotations, events.AnnotationConfig)
+			delete(set.Annotations, keys.AnnotationConfig)
 		}
 	}
 	future := withGaps{API: after, gaps: o.gaps}
@@ -54,7 +56,7 @@ func (a *API) Observe(ctx context.Context, after observe.API, set *appsv1.Statef
 }
 
 // Gates lists those that files can answer.
-func (o Observation) Gates() []guard.Gate {
+func (o Observation) Gates() []snapshot.Gate {
 	gates := guard.ForAdopt.Gates(guard.ReadsManifests)
 	if len(o.Members) == 0 {
 		return gates
@@ -79,9 +81,9 @@ func (o Observation) NotChecked() (texts []string) {
 }
 
 // curedBySettings are the findings that another config.yaml can end.
-var curedBySettings = []guard.Code{
-	guard.Code(roll.ReasonConfigInvalid), guard.Code(roll.ReasonCredentialsInvalid), guard.Code(guard.QuorumRemains),
-	guard.CodeDataNotPersistent, guard.CodeGraceTooShort, guard.CodeScriptUnreadable,
+var curedBySettings = []snapshot.Code{
+	snapshot.Code(rollout.ReasonConfigInvalid), snapshot.Code(rollout.ReasonCredentialsInvalid), snapshot.Code(guard.QuorumRemains),
+	snapshot.CodeDataNotPersistent, snapshot.CodeGraceTooShort, snapshot.CodeScriptUnreadable,
 }
 
 // RestsOnGap reports whether the live gates may not have this finding, because they see what the files do not show.
@@ -91,21 +93,21 @@ func (o Observation) RestsOnGap(f findings.Finding) bool {
 		return true
 	}
 	if f.Gate == guard.ChangeSafe {
-		mayBeInConfigMap := f.Code == guard.CodeValueUnknown || f.Code == guard.CodePeerCertificateUnknown
+		mayBeInConfigMap := f.Code == snapshot.CodeValueUnknown || f.Code == snapshot.CodePeerCertificateUnknown
 		return lacksConfigMap && mayBeInConfigMap || o.isOfUnreadableObject(f)
 	}
 	switch f.Code {
-	case guard.Code(guard.UpgradeSupported): // an image names no version, or the upgrade needs authentication to be off
+	case snapshot.Code(guard.UpgradeSupported): // an image names no version, or the upgrade needs authentication to be off
 		return !f.Final
-	case guard.Code(roll.ReasonCredentialsInvalid):
+	case snapshot.Code(rollout.ReasonCredentialsInvalid):
 		return lacksConfigMap || o.gaps.has("Secret")
-	case guard.Code(roll.ReasonConfigInvalid):
+	case snapshot.Code(rollout.ReasonConfigInvalid):
 		return lacksConfigMap && len(o.Members) > 0 // without members, config.yaml itself is wrong
-	case guard.CodeScriptUnreadable:
+	case snapshot.CodeScriptUnreadable:
 		return lacksConfigMap
-	case guard.CodeDataNotPersistent:
-		return lacksConfigMap && o.Template.Data == guard.StorageUnknown
-	case guard.CodeRestartRisk:
+	case snapshot.CodeDataNotPersistent:
+		return lacksConfigMap && o.Template.Data == snapshot.StorageUnknown
+	case snapshot.CodeRestartRisk:
 		return lacksConfigMap && podspec.IsRiskOfScript(f.Key)
 	}
 	return false

@@ -13,13 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -57,7 +57,7 @@ func asApplied(written *appsv1.StatefulSet) *appsv1.StatefulSet {
 		text, _ := json.Marshal(written) // objects of Kubernetes always encode
 		set.Annotations[corev1.LastAppliedConfigAnnotation] = string(text)
 	}
-	for _, key := range []string{corev1.LastAppliedConfigAnnotation, events.AnnotationConfig} {
+	for _, key := range []string{corev1.LastAppliedConfigAnnotation, keys.AnnotationConfig} {
 		if value, has := written.Annotations[key]; has {
 			set.Annotations[key] = value
 		}
@@ -93,11 +93,11 @@ func readyPod(set *appsv1.StatefulSet, index int) *corev1.Pod {
 // such as their memory use and whether authentication is on, stays unknown.
 func (a *API) members() etcd.Reading {
 	const leader = 1
-	reading, maps := etcd.Reading{AlarmsRead: guard.Yes}, a.Objects.ConfigMapsOf(a.Set)
-	list := make([]guard.Peer, len(a.Pods))
+	reading, maps := etcd.Reading{AlarmsRead: snapshot.Yes}, a.Objects.ConfigMapsOf(a.Set)
+	list := make([]snapshot.Peer, len(a.Pods))
 	for i := range a.Pods {
-		id := guard.ID(leader + i)
-		member := guard.Member{Reached: true, Read: guard.Yes, ID: id, Cluster: 1, Leader: leader, Term: 1, Peers: list, DBSize: emptyDatabase}
+		id := snapshot.ID(leader + i)
+		member := snapshot.Member{Reached: true, Read: snapshot.Yes, ID: id, Cluster: 1, Leader: leader, Term: 1, Peers: list, DBSize: emptyDatabase}
 		list[i].ID = id
 		if m := podspec.MemberOf(a.Set, i, maps); m.Etcd.Container != nil {
 			member.Version, list[i].Name, list[i].URLs = m.Version(), nameOf(m), peerURLsOf(m)

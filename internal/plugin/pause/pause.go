@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -41,7 +41,7 @@ func pause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name str
 		c.Printf("%s/%s is paused already. To continue, run: %s", s.Namespace, name, s.Command("resume"))
 		return nil
 	}
-	if err := cluster.Annotate(ctx, set, map[string]any{events.AnnotationPaused: "true"}); err != nil {
+	if err := cluster.Annotate(ctx, set, map[string]any{keys.AnnotationPaused: "true"}); err != nil {
 		return err
 	}
 	next := "etcdroll restarts no member."

@@ -12,12 +12,13 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -130,7 +131,7 @@ func (s sides) judgeChange(ctx context.Context, one pair) (proposal, error) {
 	s.warnOfUnknownVersion(&p, one)
 	s.warnOfAbsentObjects(&p, one)
 	if p.Unguarded {
-		p.Notes = append(p.Notes, "without the label "+events.LabelManaged+", nothing guards its rollout, unless you have adopted it in the cluster")
+		p.Notes = append(p.Notes, "without the label "+keys.LabelManaged+", nothing guards its rollout, unless you have adopted it in the cluster")
 	}
 	p.Notes = append(p.Notes, "not checked: what really runs, the members' health, data and memory use, whether the new pod starts, "+
 		"and the images, nodes, Services and other objects that only the cluster has")
@@ -203,11 +204,11 @@ func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 		forecast.Verdict = forecast.Verdict.Without(guard.QuorumRemains, guard.DisruptionAllowed)
 	}
 	if basis == noPredecessor {
-		forecast.Plan, forecast.Order = guard.HealthOnly, nil
-		forecast.Verdict = guard.Judge(observed.Snapshot, guard.HealthOnly).Only(observed.Gates()...)
+		forecast.Plan, forecast.Order = snapshot.HealthOnly, nil
+		forecast.Verdict = guard.Judge(observed.Snapshot, snapshot.HealthOnly).Only(observed.Gates()...)
 	}
 	p.addForecast(s.flags, observed.Observation, forecast)
-	p.isStranger = p.Unguarded && one.newer.Annotations[events.AnnotationConfig] == ""
+	p.isStranger = p.Unguarded && one.newer.Annotations[keys.AnnotationConfig] == ""
 	return comparison{p, change, observed}, nil
 }
 
@@ -221,7 +222,7 @@ func (s sides) conclude(ctx context.Context, c comparison, unchanged proposal) p
 	p.weighFindings(unchanged, c.observed)
 	p.noteGaps(c.observed)
 	mayRestOnNamespace := func(f finding) bool {
-		return slices.Contains([]guard.Code{guard.CodePeerURLMismatch, guard.CodePeerCertificateInvalid, guard.CodeClientURLInvalid}, f.Code)
+		return slices.Contains([]snapshot.Code{snapshot.CodePeerURLMismatch, snapshot.CodePeerCertificateInvalid, snapshot.CodeClientURLInvalid}, f.Code)
 	}
 	if s.guessesNamespace && slices.ContainsFunc(p.Findings, mayRestOnNamespace) {
 		p.warn("the namespace counts as default, also in addresses and certificates. To name another one, add -n")

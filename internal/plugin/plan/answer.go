@@ -4,11 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -32,7 +33,7 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	fact, offered := plugin.SplitMessage(offer.Message)
 	isStopped := p.Next.Outcome == roll.Blocked.String() || p.Next.Outcome == roll.Halted.String()
 	takesStep := p.Next.Outcome == roll.Stepped.String()
-	known, staysHalted := s.ProblemFor(wide), p.Phase == roll.PhaseHalted && !takesStep
+	known, staysHalted := s.ProblemFor(wide), p.Phase == rollout.PhaseHalted && !takesStep
 	isKnown := s.Cause != "" || staysHalted || p.Next.refused
 	switch {
 	case isKnown && known.What != "":
@@ -41,12 +42,12 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 		if isStopped || staysHalted {
 			return a
 		}
-		if p.Next.Reason == string(roll.ReasonPaused) {
+		if p.Next.Reason == string(rollout.ReasonPaused) {
 			a.problem.Advice = append(a.problem.Advice, p.Next.advice)
 		}
 		// The message of a wait would repeat the cause.
 		if !takesStep {
-			fact = roll.Explain(roll.Reason(p.Next.Reason)).Meaning
+			fact = roll.Explain(rollout.Reason(p.Next.Reason)).Meaning
 		}
 	case p.restsOnSilence():
 		a.step = "the next step is not known. status shows what etcdroll has last reported"
@@ -54,12 +55,12 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	case isStopped:
 		a.problem = plugin.Problem{
 			What: "the rollout of " + p.Namespace + "/" + p.Name + " cannot continue", Code: p.Next.Reason, Flags: s.Flags,
-			Evidence: []string{fact}, Advice: []guard.Advice{offered, p.Next.advice},
+			Evidence: []string{fact}, Advice: []advice.Advice{offered, p.Next.advice},
 		}
 		a.addFindings(p, offered, wide)
 		return a
 	default:
-		a.problem = plugin.Problem{Flags: s.Flags, Advice: []guard.Advice{p.Next.advice, offered}}
+		a.problem = plugin.Problem{Flags: s.Flags, Advice: []advice.Advice{p.Next.advice, offered}}
 	}
 	a.step = fact
 	if isInTitle := p.Next.Reason == a.phase; !isInTitle {
@@ -69,11 +70,11 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 }
 
 // addFindings gives each cause a line and its advice, in place of a message that has them all in one sentence.
-func (a *answer) addFindings(p Plan, offered guard.Advice, wide bool) {
+func (a *answer) addFindings(p Plan, offered advice.Advice, wide bool) {
 	list := lookup.Where(p.Findings, func(f findings.Finding) bool {
 		return !slices.ContainsFunc(p.Gates, func(g gateResult) bool { return g.follows && g.Name == string(f.Gate) })
 	})
-	byGates := p.Next.Reason == string(roll.ReasonGatesFailed) && len(list) > 0
+	byGates := p.Next.Reason == string(rollout.ReasonGatesFailed) && len(list) > 0
 	besideProblem := p.Problem != nil && p.Problem.Reason == p.Next.Reason && len(list) > 1
 	if !byGates && !besideProblem {
 		return

@@ -11,13 +11,13 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file is about a StatefulSet with 0 replicas. Its members wake on whatever template it has by then, and no gate
@@ -44,7 +44,7 @@ func judgeSleeping(ctx context.Context, cluster *plugin.Cluster, c change, writt
 	s := sides{newer: c.files, flags: cluster.Flags, isOlderOfCluster: true}
 	// The template in the cluster may be a mistake that no member has run yet, or one that this change reverts.
 	earlier, _ := revisions.Read(ctx, cluster, c.live)
-	s.lastRun = earlier[c.live.Annotations[events.AnnotationConvergedRevision]]
+	s.lastRun = earlier[c.live.Annotations[keys.AnnotationConvergedRevision]]
 	s.older = objectsOf(ctx, cluster, c.live, c.proposed, c.asAwake(ctx, s.lastRun))
 	one := pair{newer: written, older: c.live}
 	p, _, err := s.judgeTemplates(ctx, one)
@@ -67,7 +67,7 @@ func objectsOf(ctx context.Context, cluster *plugin.Cluster, sets ...*appsv1.Sta
 	var secrets []*corev1.Secret
 	for _, set := range sets {
 		names := podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec)
-		if settings := set.Annotations[events.AnnotationConfig]; settings != "" {
+		if settings := set.Annotations[keys.AnnotationConfig]; settings != "" {
 			names = append(names, settings)
 		}
 		for _, name := range names {
@@ -93,7 +93,7 @@ func (p *proposal) adviseForSleep() {
 	for i, f := range p.Findings {
 		// The gates never see this change, so there is nothing to override.
 		p.Findings[i].Overridable = false
-		if f.Code == guard.CodeDataMoves {
+		if f.Code == snapshot.CodeDataMoves {
 			p.Findings[i].Remedy = "keep the old place, or the members wake without their data. If the new place has it, as after a restore (" +
 				runbook.Address + "restore-a-snapshot), waive this finding"
 		}
@@ -109,7 +109,7 @@ func (p *proposal) warnOfWake(ctx context.Context, c change) {
 		}
 		p.warn(fmt.Sprintf("the StatefulSet would wake with %d replicas, and --initial-cluster has %d members, %s", after.Replicas, members, outcome))
 	}
-	if after.Strategy == guard.RollingUpdate && after.Partition > 0 && differences.IsNew(c.live.Spec.Template, c.proposed.Spec.Template) {
+	if after.Strategy == snapshot.RollingUpdate && after.Partition > 0 && differences.IsNew(c.live.Spec.Template, c.proposed.Spec.Template) {
 		p.warn("with a partition, the pods can wake on the old template. Apply the new template first, and raise the replicas in a second change")
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // podsAndMoves returns the pods to replace, in their order, and the number of leader moves, if it is known.
-func podsAndMoves(set guard.Set, forecast roll.Forecast) (pods []string, moves *int) {
+func podsAndMoves(set snapshot.Set, forecast roll.Forecast) (pods []string, moves *int) {
 	pods = append([]string{}, lookup.Map(forecast.Order, set.PodName)...) // not nil, because JSON would show null
 	if forecast.Moves >= 0 {
 		moves = &forecast.Moves

@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -157,7 +158,7 @@ func (c change) liveForecast(observed *observe.Observation) roll.Forecast {
 
 // blameNoUnreachedMember keeps the finding, because the change was not judged in full. It is of no gate, because the
 // function may well reach the members.
-func (p *proposal) blameNoUnreachedMember(s guard.Snapshot) {
+func (p *proposal) blameNoUnreachedMember(s snapshot.Snapshot) {
 	why := reach.WhyNone(s)
 	for i, f := range p.Findings {
 		if f.Gate == guard.MembersReachable && why != "" {
@@ -179,7 +180,7 @@ func (p *proposal) excuseMissingAccess(ctx context.Context, c *plugin.Cluster, p
 	if err != nil || now.ConfigProblem == nil || now.ConfigProblem.Message != problem.Message {
 		return err
 	}
-	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Code == guard.Code(problem.Reason) })
+	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Code == snapshot.Code(problem.Reason) })
 	p.warn("not checked: the health, the versions and the member list of etcd, because this command cannot ask the members: " +
 		c.Flags.InMessage(problem.Message) + ". With --against, it takes the versions and the member list from the older manifests")
 	return nil

@@ -9,8 +9,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -29,14 +29,14 @@ func (p *proposal) excuseOldHooks(ctx context.Context, c change) {
 	}
 }
 
-func isRestartRisk(f finding) bool { return f.Code == guard.CodeRestartRisk }
+func isRestartRisk(f finding) bool { return f.Code == snapshot.CodeRestartRisk }
 
 // excuseUnchangedHooks is for hooks that cannot be read. Their owner has lived with them at each restart so far.
-func (p *proposal) excuseUnchangedHooks(ctx context.Context, c change, proposedRisks []guard.Risk) {
+func (p *proposal) excuseUnchangedHooks(ctx context.Context, c change, proposedRisks []snapshot.Risk) {
 	before := unreadHooks(risksOf(ctx, c.present, c.live))
 	// The digest of a hook covers the image that has its script, but a new image does not change what the pod calls.
 	after := unreadHooks(risksOf(ctx, c.after(nil), withImagesOf(c.live, c.proposed)))
-	if !slices.EqualFunc(before, after, func(a, b guard.Risk) bool { return a.Script == b.Script }) {
+	if !slices.EqualFunc(before, after, func(a, b snapshot.Risk) bool { return a.Script == b.Script }) {
 		return
 	}
 	for _, hook := range slices.Concat(before, unreadHooks(proposedRisks)) {
@@ -50,7 +50,7 @@ func (p *proposal) excuseUnchangedHooks(ctx context.Context, c change, proposedR
 // excuseRemovalUnderOnDelete passes the apply with which the remedy for a harmful hook begins. Under OnDelete, Kubernetes
 // stops no pod, and neither does etcdroll while one has the hook.
 func (p *proposal) excuseRemovalUnderOnDelete(c change) {
-	isOnDelete := func(set *appsv1.StatefulSet) bool { return plugin.ReadSet(set).Strategy == guard.OnDelete }
+	isOnDelete := func(set *appsv1.StatefulSet) bool { return plugin.ReadSet(set).Strategy == snapshot.OnDelete }
 	// The owner of such a StatefulSet expects etcdroll to replace the pods, and must learn that it will not.
 	expectsRollout := isOnDelete(c.live) && !p.Unguarded
 	if !isOnDelete(c.proposed) || expectsRollout {
@@ -63,13 +63,13 @@ func (p *proposal) excuseRemovalUnderOnDelete(c change) {
 	p.Findings = slices.DeleteFunc(p.Findings, isRestartRisk)
 }
 
-func risksOf(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) []guard.Risk {
+func risksOf(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) []snapshot.Risk {
 	return podspec.Template(set, configMapsIn(ctx, cluster, set)).Risks
 }
 
 // unreadHooks leaves out proven harm, which has no digest, and start scripts, which have another code.
-func unreadHooks(risks []guard.Risk) []guard.Risk {
-	return lookup.Where(risks, func(r guard.Risk) bool { return r.Script != "" && r.Code != guard.CodeScriptUnreadable })
+func unreadHooks(risks []snapshot.Risk) []snapshot.Risk {
+	return lookup.Where(risks, func(r snapshot.Risk) bool { return r.Script != "" && r.Code != snapshot.CodeScriptUnreadable })
 }
 
 func withImagesOf(other, set *appsv1.StatefulSet) *appsv1.StatefulSet {

@@ -15,11 +15,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -30,14 +30,14 @@ const unappliedRevision = "proposed"
 // replicas and the lock, because the gates judge the members that exist. earlier has the known revisions.
 func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *appsv1.StatefulSet {
 	set := live.DeepCopy()
-	metav1.SetMetaDataLabel(&set.ObjectMeta, events.LabelManaged, "true")
-	for _, key := range []string{events.AnnotationConfig, events.AnnotationOverride, events.AnnotationRelease} {
+	metav1.SetMetaDataLabel(&set.ObjectMeta, keys.LabelManaged, "true")
+	for _, key := range []string{keys.AnnotationConfig, keys.AnnotationOverride, keys.AnnotationRelease} {
 		if value, has := proposed.Annotations[key]; has {
 			metav1.SetMetaDataAnnotation(&set.ObjectMeta, key, value)
 		}
 	}
 	if dropsSettings(live, proposed) {
-		delete(set.Annotations, events.AnnotationConfig)
+		delete(set.Annotations, keys.AnnotationConfig)
 	}
 	set.Spec.Template, set.Spec.VolumeClaimTemplates = proposed.Spec.Template, proposed.Spec.VolumeClaimTemplates
 	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: proposed.Spec.UpdateStrategy.Type}
@@ -54,8 +54,8 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 }
 
 func dropsSettings(live, proposed *appsv1.StatefulSet) bool {
-	_, has := proposed.Annotations[events.AnnotationConfig]
-	return !has && historyOf(live).fateOf("metadata", "annotations", events.AnnotationConfig).takesDefault()
+	_, has := proposed.Annotations[keys.AnnotationConfig]
+	return !has && historyOf(live).fateOf("metadata", "annotations", keys.AnnotationConfig).takesDefault()
 }
 
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.

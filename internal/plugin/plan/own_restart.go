@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -11,11 +13,11 @@ import (
 // restartingPod returns the index of the pod that a healthy rollout replaces now; -1 if there is none.
 func restartingPod(o roll.Observed) int {
 	step := o.Record.Step
-	if step == nil || o.Record.UID != o.Set.UID || o.Status.Phase != roll.PhaseRolling && o.Status.Phase != roll.PhasePaused {
+	if step == nil || o.Record.UID != o.Set.UID || o.Status.Phase != rollout.PhaseRolling && o.Status.Phase != rollout.PhasePaused {
 		return -1
 	}
-	replaces := slices.Contains([]roll.StepKind{roll.StepReplace, roll.StepRecover, roll.StepDelete}, step.Kind)
-	isOverdue := !step.ProblemAt.IsZero() || o.Pod(step.Index).Trouble != guard.NoTrouble
+	replaces := slices.Contains([]rollout.StepKind{rollout.StepReplace, rollout.StepRecover, rollout.StepDelete}, step.Kind)
+	isOverdue := !step.ProblemAt.IsZero() || o.Pod(step.Index).Trouble != snapshot.NoTrouble
 	if !replaces || isOverdue {
 		return -1
 	}
@@ -25,14 +27,14 @@ func restartingPod(o roll.Observed) int {
 // despiteRestart judges the change as if etcdroll had finished this restart, because the next rollout waits for that
 // anyway. A fault of another member still counts.
 func (c change) despiteRestart(o roll.Observed, forecast roll.Forecast, pod int) roll.Forecast {
-	verdict := guard.Judge(o.Snapshot, guard.Plan{Pod: pod, PodBroken: true})
+	verdict := guard.Judge(o.Snapshot, snapshot.Plan{Pod: pod, PodBroken: true})
 	// With a pod that is down, these gates would compare no other pod, and accept any budget.
-	ofAllPods := []guard.Gate{guard.ChangeSafe, guard.DisruptionAllowed}
-	verdict = append(verdict.Without(ofAllPods...), guard.Judge(o.Snapshot, guard.HealthOnly).Only(ofAllPods...)...)
+	ofAllPods := []snapshot.Gate{guard.ChangeSafe, guard.DisruptionAllowed}
+	verdict = append(verdict.Without(ofAllPods...), guard.Judge(o.Snapshot, snapshot.HealthOnly).Only(ofAllPods...)...)
 	if costsQuorum := o.Set.Replicas-1 < quorum.OfPods(o.Set.Replicas); costsQuorum { // no member serves meanwhile
 		verdict = verdict.Only(append(guard.ForAdopt.Gates(guard.ReadsPods), guard.UpgradeSupported)...)
 	}
-	forecast.Plan, forecast.Verdict = guard.HealthOnly, verdict
+	forecast.Plan, forecast.Verdict = snapshot.HealthOnly, verdict
 	// A pod that is missing now returns with the present template.
 	if o.Set.UpdateRevision != o.Record.Target && !o.Pod(pod).Exists && !slices.Contains(forecast.Order, pod) {
 		forecast.Order = append(forecast.Order, pod)

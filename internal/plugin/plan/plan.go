@@ -10,7 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
@@ -19,6 +21,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -28,11 +32,11 @@ import (
 
 // Plan is what roll-fn would do now, and why.
 type Plan struct {
-	Namespace string     `json:"namespace"`
-	Name      string     `json:"name"`
-	Phase     roll.Phase `json:"phase"`
-	Updated   int        `json:"updated"`
-	Replicas  int        `json:"replicas"`
+	Namespace string        `json:"namespace"`
+	Name      string        `json:"name"`
+	Phase     rollout.Phase `json:"phase"`
+	Updated   int           `json:"updated"`
+	Replicas  int           `json:"replicas"`
 
 	CurrentRevision string `json:"currentRevision,omitempty"`
 	UpdateRevision  string `json:"updateRevision,omitempty"`
@@ -86,7 +90,7 @@ type nextStep struct {
 
 	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
 
-	advice  guard.Advice
+	advice  advice.Advice
 	refused bool // etcdroll only waits, for example for a retry, and has refused the template
 }
 
@@ -106,10 +110,10 @@ type gateResult struct {
 	Note      string `json:"note,omitempty"`
 
 	// Only if the gate fails:
-	Code    guard.Code    `json:"code,omitempty"`
-	Setting guard.Setting `json:"setting,omitzero"`
-	Remedy  string        `json:"remedy,omitempty"`
-	Command string        `json:"command,omitempty"`
+	Code    snapshot.Code    `json:"code,omitempty"`
+	Setting snapshot.Setting `json:"setting,omitzero"`
+	Remedy  string           `json:"remedy,omitempty"`
+	Command string           `json:"command,omitempty"`
 
 	follows bool // from the cause
 }
@@ -141,7 +145,7 @@ Exit codes:
   helm template etcd ./chart | kubectl etcdroll plan -f - -n prod
   kubectl etcdroll plan -f etcd.yaml --against <(git show main:etcd.yaml)`,
 		Args:              plugin.OptionalName,
-		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			name, isOffline := strings.Join(args, ""), command.Flags().Changed("against")
 			switch {
@@ -216,8 +220,8 @@ func functionIsBlind(o roll.Observed) bool {
 
 // restsOnSilence says that the next step is only what a function would decide that reaches no member either.
 func (p Plan) restsOnSilence() bool {
-	ofSilence := []roll.Reason{roll.ReasonNoMemberAnswers, roll.ReasonMemberUnreachable, roll.ReasonNotHealthy, roll.ReasonForming}
-	return p.unreached != "" && p.Phase != roll.PhaseHalted && slices.Contains(ofSilence, roll.Reason(p.Next.Reason))
+	ofSilence := []rollout.Reason{rollout.ReasonNoMemberAnswers, rollout.ReasonMemberUnreachable, rollout.ReasonNotHealthy, rollout.ReasonForming}
+	return p.unreached != "" && p.Phase != rollout.PhaseHalted && slices.Contains(ofSilence, rollout.Reason(p.Next.Reason))
 }
 
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
@@ -228,8 +232,8 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []settings.ExplainedSetting{},
 	}
 	p.unreached, p.functionIsBlind = reach.WhyNone(observed.Snapshot), functionIsBlind(observed.Observed)
-	record := cmp.Or(decision.Write, &roll.Write{Record: observed.Record}).Record
-	offer := s.Rejudge(roll.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
+	record := cmp.Or(decision.Write, &rollout.Write{Record: observed.Record}).Record
+	offer := s.Rejudge(rollout.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
 	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(offer.Message), s.Flags.Advice(p.Next.advice)
 	p.Next.refused = s.Refused && decision.Outcome == roll.Waiting
 	if !observed.Set.Managed {
@@ -268,19 +272,19 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
-func planNotes(observed *observe.Observation, s report.Status, next roll.Reason) []string {
+func planNotes(observed *observe.Observation, s report.Status, next rollout.Reason) []string {
 	remarks, _ := observed.Remarks()
 	notes := slices.Concat(observed.Notes, remarks.Notes, scheduleNotes(observed))
 	for _, f := range check.Metadata(observed.Object) {
 		notes = append(notes, f.What+": "+f.Remedy)
 	}
-	if c := observed.ConfigProblem; c != nil && c.Reason == roll.ReasonCredentialsInvalid {
+	if c := observed.ConfigProblem; c != nil && c.Reason == rollout.ReasonCredentialsInvalid {
 		notes = append(notes, "this command reads Secrets with your own permissions. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}
 	switch {
 	case s.HaltID != "" && !s.CauseGone: // otherwise the remedy has the command
 		notes = append(notes, s.ResumeAdvice())
-	case observed.Paused && s.HaltID == "" && next != roll.ReasonPaused:
+	case observed.Paused && s.HaltID == "" && next != rollout.ReasonPaused:
 		notes = append(notes, "the StatefulSet is paused. To continue, run: "+s.Command("resume"))
 	}
 	return notes
@@ -289,7 +293,7 @@ func planNotes(observed *observe.Observation, s report.Status, next roll.Reason)
 func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
 	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
 	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
-		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted() || report.IsHeld(observed.Observed)
+		decision.Reason == rollout.ReasonPaused || decision.Reason == rollout.ReasonNotApproved || observed.Halted() || report.IsHeld(observed.Observed)
 	if showRemedy {
 		n.advice = decision.Advice(observed.Observed)
 	}
@@ -341,7 +345,7 @@ func (p Plan) blockingReason() string {
 	switch {
 	case p.Problem != nil && p.Problem.Reason == p.Next.Reason:
 		return p.Problem.Reason
-	case p.Next.Outcome == roll.Blocked.String(), p.Next.Outcome == roll.Halted.String(), p.Phase == roll.PhaseHalted:
+	case p.Next.Outcome == roll.Blocked.String(), p.Next.Outcome == roll.Halted.String(), p.Phase == rollout.PhaseHalted:
 		return cmp.Or(p.answer.problem.Code, p.Next.Reason)
 	case p.Problem != nil:
 		return p.Problem.Reason

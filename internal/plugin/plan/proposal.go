@@ -11,15 +11,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -154,7 +156,7 @@ func newChange(present observe.API, files manifest.Objects, live, written *appsv
 }
 
 func (c change) isUnguarded() bool {
-	return !events.IsManaged(c.live.Labels) && !events.IsManaged(c.proposed.Labels)
+	return !keys.IsManaged(c.live.Labels) && !keys.IsManaged(c.proposed.Labels)
 }
 
 // predict lets the restarts of one or two members interrupt etcd if nothing guards them, because nobody had a reason to
@@ -191,8 +193,8 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 	if basis != noPredecessor {
 		p.Changes = append(p.Changes, revisions.Differences("template", c.live.Spec.Template, c.proposed.Spec.Template)...)
 		p.Changes = append(p.Changes, c.ofConfigMaps(ctx, observed.Object)...)
-		if name := c.live.Annotations[events.AnnotationConfig]; name != "" && dropsSettings(c.live, c.proposed) {
-			p.warn("the manifest drops the annotation " + events.AnnotationConfig + ", so the settings in ConfigMap " +
+		if name := c.live.Annotations[keys.AnnotationConfig]; name != "" && dropsSettings(c.live, c.proposed) {
+			p.warn("the manifest drops the annotation " + keys.AnnotationConfig + ", so the settings in ConfigMap " +
 				safetext.OneLine(name, 253) + " would no longer count")
 		}
 	}
@@ -214,7 +216,7 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 }
 
 func (c change) ofConfigMaps(ctx context.Context, set *appsv1.StatefulSet) (changes []revisions.Change) {
-	for _, name := range append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig]) {
+	for _, name := range append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[keys.AnnotationConfig]) {
 		proposed, err := c.files.ConfigMap(set.Namespace, name)
 		if err != nil { // it is not in the files; a faulty one has failed already
 			continue
@@ -242,7 +244,7 @@ func changeOfKey(configMap, key string, isNew bool) revisions.Change {
 }
 
 // problemOf returns why etcdroll could not use its settings or credentials; nil if it could.
-func problemOf(observed *observe.Observation) *roll.ConfigProblem {
+func problemOf(observed *observe.Observation) *rollout.ConfigProblem {
 	return cmp.Or(observed.ConfigProblem, observed.Settings.Misread())
 }
 
@@ -262,7 +264,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 			f.Override = ""
 		}
 		// Under Recreate, Kubernetes stops all members at once, so a tool must not wait for the gate to hold the change.
-		f.Final = f.Final || f.Gate == guard.StatefulSetSupported && observed.Set.Strategy == guard.StrategyUnknown
+		f.Final = f.Final || f.Gate == guard.StatefulSetSupported && observed.Set.Strategy == snapshot.StrategyUnknown
 		p.Findings = append(p.Findings, f)
 	}
 	remarks, replacesPods := observed.Remarks()
@@ -306,7 +308,7 @@ func (p *proposal) predictsLeader() bool {
 
 // noteOfChangeSafe returns what that gate has not checked. The gate tells it only if it passes, but it also matters if
 // the findings are waived.
-func noteOfChangeSafe(s guard.Snapshot, plan guard.Plan) string {
+func noteOfChangeSafe(s snapshot.Snapshot, plan snapshot.Plan) string {
 	s.Successors = slices.Clone(s.Successors)
 	for i := range s.Successors {
 		s.Successors[i].Conflicts = nil

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -127,7 +128,7 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 // causeLines does not repeat the verdict, so the code of a finding is its whole headline.
 func (p proposal) causeLines(style terminal.Style, list []finding) []string {
 	causes := lookup.Map(list, func(f finding) check.Finding {
-		return check.Finding{Severity: check.Stop, Code: guard.Code(p.shownCode(f)), What: f.What, Remedy: f.Remedy}
+		return check.Finding{Severity: check.Stop, Code: snapshot.Code(p.shownCode(f)), What: f.What, Remedy: f.Remedy}
 	})
 	return check.ListLines(style, causes, plugin.Problem{Etcd: p.etcd})
 }
@@ -165,7 +166,7 @@ func isRefusedByServer(f finding) bool {
 
 // onlyMembersFail says that no finding is about the change, which may even be the cure.
 func (p proposal) onlyMembersFail() bool {
-	ofMembers := []guard.Gate{guard.PodsReady, guard.MembersReachable, guard.LinearizableRead, guard.LeaderAgreed, guard.QuorumRemains}
+	ofMembers := []snapshot.Gate{guard.PodsReady, guard.MembersReachable, guard.LinearizableRead, guard.LeaderAgreed, guard.QuorumRemains}
 	isAboutMore := func(f finding) bool { return !slices.Contains(ofMembers, f.Gate) || f.Setting.Key != "" }
 	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore)
 }

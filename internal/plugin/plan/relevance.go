@@ -5,8 +5,9 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // This file judges a pull request by what it changes. The gates judge a template as a whole, so their answer is compared
@@ -58,11 +59,11 @@ func (p *proposal) reportUnproven(f finding, isIntroduced bool, observed offline
 	// One missing object leaves many things open, and one warning is enough to fetch it.
 	hasWarned := slices.ContainsFunc(p.Warnings, func(text string) bool { return strings.HasPrefix(text, tooLittle) })
 	switch {
-	case f.Code == guard.Code(roll.ReasonCredentialsInvalid):
+	case f.Code == snapshot.Code(rollout.ReasonCredentialsInvalid):
 		p.Notes = append(p.Notes, "not checked: whether etcdroll's credentials fit")
-	case f.Gate == guard.UpgradeSupported && !guard.ParseVersion(observed.Member(0).Version).Known():
+	case f.Gate == guard.UpgradeSupported && !snapshot.ParseVersion(observed.Member(0).Version).Known():
 		// warnOfUnknownVersion tells it, if the image changes.
-	case isIntroduced && f.Code == guard.CodePeerCertificateUnknown:
+	case isIntroduced && f.Code == snapshot.CodePeerCertificateUnknown:
 		p.warn("the TLS between the members changes, and the files do not show its certificates. " +
 			"Check that old and new pods trust each other's CA, or the members will refuse each other")
 	case isIntroduced && !hasWarned:
@@ -75,21 +76,21 @@ func (p *proposal) reportUnproven(f finding, isIntroduced bool, observed offline
 // countsAlthoughOld says whether a finding that both sides have is a reason against this change.
 func (p *proposal) countsAlthoughOld(f finding) bool {
 	// The older files are taken to run, so the cluster probably has other certificates, or the namespace is wrong.
-	contradictsPremise := f.Gate == guard.ChangeSafe || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
+	contradictsPremise := f.Gate == guard.ChangeSafe || f.Code == snapshot.Code(rollout.ReasonCredentialsInvalid)
 	return len(p.PodsToReplace) > 0 && !contradictsPremise
 }
 
 func isAboutAccess(f finding) bool {
-	return f.Code == guard.Code(roll.ReasonConfigInvalid) || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
+	return f.Code == snapshot.Code(rollout.ReasonConfigInvalid) || f.Code == snapshot.Code(rollout.ReasonCredentialsInvalid)
 }
 
 // remedyInFiles adapts the remedy of a gate, which is written for a cluster with etcdroll, to a comparison of files.
-func (p *proposal) remedyInFiles(f finding, s guard.Snapshot) string {
+func (p *proposal) remedyInFiles(f finding, s snapshot.Snapshot) string {
 	remedy := strings.ReplaceAll(f.Remedy, "override this finding", "waive this finding")
 	switch {
 	case f.Gate == guard.UpgradeSupported && needsEnabledDowngrade(s):
 		return remedy + " Files cannot show that you have done so: then run plan -f without --against."
-	case p.isStranger && f.Code == guard.CodePeerCertificateUnknown:
+	case p.isStranger && f.Code == snapshot.CodePeerCertificateUnknown:
 		return "check that old and new pods trust each other's certificates, and waive this finding"
 	case p.isStranger && f.Setting.Key != "":
 		return withoutSetting(remedy, f.Setting)
@@ -98,13 +99,13 @@ func (p *proposal) remedyInFiles(f finding, s guard.Snapshot) string {
 }
 
 // needsEnabledDowngrade is true for the one downgrade that members can report as enabled.
-func needsEnabledDowngrade(s guard.Snapshot) bool {
-	running := guard.ParseVersion(s.Member(0).Version)
-	return running.AtLeast(guard.Version{Major: 3, Minor: 6}) && s.TargetVersion().Minor == running.Minor-1
+func needsEnabledDowngrade(s snapshot.Snapshot) bool {
+	running := snapshot.ParseVersion(s.Member(0).Version)
+	return running.AtLeast(snapshot.Version{Major: 3, Minor: 6}) && s.TargetVersion().Minor == running.Minor-1
 }
 
 // withoutSetting drops the last clause of a remedy, if that offers the setting.
-func withoutSetting(remedy string, setting guard.Setting) string {
+func withoutSetting(remedy string, setting snapshot.Setting) string {
 	before, _, isOffered := strings.Cut(remedy, setting.YAML())
 	if end := max(strings.LastIndex(before, ". "), strings.LastIndex(before, "; ")); isOffered && end > 0 {
 		return before[:end]

@@ -13,8 +13,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file follows a new number of replicas to the members and their claims.
@@ -24,7 +24,7 @@ const (
 	removeAMember = runbook.Address + "remove-a-member"
 )
 
-func (p *proposal) judgeReplicas(ctx context.Context, c change, now guard.Snapshot) {
+func (p *proposal) judgeReplicas(ctx context.Context, c change, now snapshot.Snapshot) {
 	// Without a leader, the member list is not known, and is empty.
 	listed := now.Member(now.LeaderIndex()).Peers
 	switch before, after := podspec.Replicas(c.live), podspec.Replicas(c.proposed); {
@@ -54,9 +54,9 @@ func (p *proposal) judgeStop(ctx context.Context, c change) {
 	p.warn(text)
 }
 
-func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []guard.Peer) {
+func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []snapshot.Peer) {
 	before, after := plugin.ReadSet(c.live), plugin.ReadSet(c.proposed)
-	voters := len(lookup.Where(listed, func(peer guard.Peer) bool { return !peer.Learner }))
+	voters := len(lookup.Where(listed, func(peer snapshot.Peer) bool { return !peer.Learner }))
 	mayHaveVotersElsewhere := voters > before.Replicas
 	remedy := "keep the replicas until etcd has fewer members (" + removeAMember + ")"
 	if !mayHaveVotersElsewhere && after.Replicas < quorum.OfList(voters) {
@@ -83,13 +83,13 @@ func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []guard.
 		". That does not change etcd's member list, unless a script does (" + removeAMember + ")")
 }
 
-func (p *proposal) judgeMorePods(ctx context.Context, c change, listed []guard.Peer) {
+func (p *proposal) judgeMorePods(ctx context.Context, c change, listed []snapshot.Peer) {
 	after, first := plugin.ReadSet(c.proposed), podspec.Replicas(c.live)
 	for i := first; i < after.PodCount(); i++ {
 		m := c.memberAfter(ctx, i)
 		name, founders := m.Value("name"), initialMembers(m)
 		// A member that has started before has its data, and then ignores the flag.
-		hasStarted := slices.ContainsFunc(listed, func(peer guard.Peer) bool { return peer.Name == name.Text })
+		hasStarted := slices.ContainsFunc(listed, func(peer snapshot.Peer) bool { return peer.Name == name.Text })
 		mayJoin := !name.Known || len(founders) == 0 || slices.Contains(founders, name.Text)
 		if !mayJoin && !hasStarted && !c.mayAddMembers(ctx, m) {
 			p.find("PodsJoinNoCluster", "keep the replicas, and add one member at a time ("+addMembers+")",
@@ -122,7 +122,7 @@ func initialMembers(m podspec.Member) (names []string) {
 }
 
 // podNames names the pods from this index up.
-func podNames(set guard.Set, first int) string {
+func podNames(set snapshot.Set, first int) string {
 	if last := set.Replicas - 1; last > first {
 		return set.PodName(first) + " to " + set.PodName(last)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -17,7 +17,7 @@ func withRightsOfFunction(ctx context.Context, c *plugin.Cluster, o roll.Observe
 	}
 	if in, err := install.Find(ctx, c, nil); err == nil {
 		o.MayDelete, o.MaySetRevision = in.RepairRights(ctx)
-		if own := roll.Next(o); o.MayDelete != guard.Unknown && o.MaySetRevision != guard.Unknown && own.Needs == decision.Needs {
+		if own := roll.Next(o); o.MayDelete != snapshot.Unknown && o.MaySetRevision != snapshot.Unknown && own.Needs == decision.Needs {
 			if own.Effect.Kind == roll.DeletePod && o.Pod(own.Effect.Index).Ready {
 				notes = []string{"this command cannot see whether an admission policy lets etcdroll delete a pod that is Ready"}
 			}
@@ -28,10 +28,10 @@ func withRightsOfFunction(ctx context.Context, c *plugin.Cluster, o roll.Observe
 }
 
 func dependsOnRights(o roll.Observed) bool {
-	with := func(rights guard.Answer) roll.Decision {
+	with := func(rights snapshot.Answer) roll.Decision {
 		o.MayDelete, o.MaySetRevision = rights, rights
 		return roll.Next(o)
 	}
-	all, none := with(guard.Yes), with(guard.No)
+	all, none := with(snapshot.Yes), with(snapshot.No)
 	return all.Step != none.Step || all.Reason != none.Reason
 }

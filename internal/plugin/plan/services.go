@@ -14,8 +14,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file judges a change of a Service itself. That takes effect at once, so no gate could hold it back.
@@ -103,13 +103,13 @@ func selectsNoPodAnyMore(before, after *corev1.Service, pods []endpoint) bool {
 	return slices.ContainsFunc(pods, func(e endpoint) bool { return podspec.Selects(before, e.Labels) })
 }
 
-func keyOfService(name string) string { return string(guard.CodeServiceLosesPod) + "/" + name }
+func keyOfService(name string) string { return string(snapshot.CodeServiceLosesPod) + "/" + name }
 
 // refuseService replaces the finding of the gate, which speaks only of the new pods.
 func (p *proposal) refuseService(name string) {
 	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Key == keyOfService(name) })
 	p.Findings = append(p.Findings, finding{
-		Code: guard.CodeServiceLosesPod, Key: keyOfService(name),
+		Code: snapshot.CodeServiceLosesPod, Key: keyOfService(name),
 		What:   "Service " + name + " would select neither the running pods nor the new ones, so all members would lose their DNS names at once",
 		Remedy: "give its selector only labels that the running pods and the new ones have",
 	})

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -40,7 +40,7 @@ func (p *proposal) warnOfProbes(ctx context.Context, c change, clientPort int) {
 // deployment may bring what is missing. Without a rollout, it only warns, and only if the settings change.
 func (p *proposal) judgeJobs(ctx context.Context, cluster *plugin.Cluster, view *install.FunctionView, c change, observed *observe.Observation) {
 	rollsOut := len(p.PodsToReplace) > 0
-	if p.Unguarded || !rollsOut && !c.changesSettings(ctx, observed.Object.Annotations[events.AnnotationConfig]) {
+	if p.Unguarded || !rollsOut && !c.changesSettings(ctx, observed.Object.Annotations[keys.AnnotationConfig]) {
 		return
 	}
 	limits := observed.Limits
@@ -65,7 +65,7 @@ func (p *proposal) judgeJobs(ctx context.Context, cluster *plugin.Cluster, view 
 
 // changesSettings takes the name of the ConfigMap that has them after the apply.
 func (c change) changesSettings(ctx context.Context, name string) bool {
-	if name != c.live.Annotations[events.AnnotationConfig] {
+	if name != c.live.Annotations[keys.AnnotationConfig] {
 		return true
 	}
 	proposed, err := c.files.ConfigMap(c.live.Namespace, name)

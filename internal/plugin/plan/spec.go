@@ -9,21 +9,21 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // The API server itself refuses these, so no waiver helps.
 const (
-	codeImmutableField   guard.Code = "ImmutableField"
-	codeSelectorMismatch guard.Code = "SelectorMismatch"
+	codeImmutableField   snapshot.Code = "ImmutableField"
+	codeSelectorMismatch snapshot.Code = "SelectorMismatch"
 )
 
-func (p *proposal) find(code guard.Code, remedy, format string, args ...any) {
+func (p *proposal) find(code snapshot.Code, remedy, format string, args ...any) {
 	p.Findings = append(p.Findings, finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy, Final: true})
 }
 
@@ -38,13 +38,13 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 	if p.Unguarded { // it has no label to lose
 		return
 	}
-	const remedy = `give the StatefulSet the label ` + events.LabelManaged + `: "true". To stop using etcdroll, run kubectl etcdroll remove first`
-	switch _, hasLabel := proposed.Labels[events.LabelManaged]; {
-	case events.IsManaged(proposed.Labels):
-	case hasLabel || historyOf(live).fateOf("metadata", "labels", events.LabelManaged).takesDefault():
+	const remedy = `give the StatefulSet the label ` + keys.LabelManaged + `: "true". To stop using etcdroll, run kubectl etcdroll remove first`
+	switch _, hasLabel := proposed.Labels[keys.LabelManaged]; {
+	case keys.IsManaged(proposed.Labels):
+	case hasLabel || historyOf(live).fateOf("metadata", "labels", keys.LabelManaged).takesDefault():
 		p.find("LabelRemoved", remedy, "the StatefulSet would stay locked, and etcdroll would no longer manage it")
 	default:
-		p.advise("the manifest lacks the label " + events.LabelManaged + ". If your deployment tool has set it, the tool will remove it")
+		p.advise("the manifest lacks the label " + keys.LabelManaged + ". If your deployment tool has set it, the tool will remove it")
 	}
 }
 
@@ -69,7 +69,7 @@ func (p *proposal) judgeSpec(ctx context.Context, c change, observed *observe.Ob
 func (p *proposal) judgeLock(c change, o roll.Observed) {
 	before, after := plugin.ReadSet(c.live), plugin.ReadSet(c.proposed)
 	partition, isLeftOut := c.fates[partitionField]
-	if before.Strategy == guard.OnDelete {
+	if before.Strategy == snapshot.OnDelete {
 		partition = dropped
 	}
 	if partition == unknownFate {

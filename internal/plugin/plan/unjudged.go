@@ -10,12 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file says what files cannot show. That is a warning if the change touches it, and otherwise a note.
@@ -38,7 +38,7 @@ func (s sides) warnOfUnknownVersion(p *proposal, one pair) {
 	if old.Etcd.Container == nil || next.Etcd.Container == nil || old.Etcd.Container.Image == next.Etcd.Container.Image {
 		return
 	}
-	if guard.ParseVersion(old.Version()).Known() && guard.ParseVersion(next.Version()).Known() {
+	if snapshot.ParseVersion(old.Version()).Known() && snapshot.ParseVersion(next.Version()).Known() {
 		return
 	}
 	text := "the change of the image was not judged, because a tag names no version. etcd allows one minor version at a time"
@@ -103,7 +103,7 @@ func (s sides) warnOfPrunedData(p *proposal, c change) {
 
 // neededObjects has each object once, and only the kinds that the files are searched for.
 func neededObjects(set *appsv1.StatefulSet) (list []podspec.KeyRef) {
-	settings := podspec.KeyRef{Kind: "ConfigMap", Name: set.Annotations[events.AnnotationConfig]}
+	settings := podspec.KeyRef{Kind: "ConfigMap", Name: set.Annotations[keys.AnnotationConfig]}
 	for _, object := range append(podspec.RequiredObjects(&set.Spec.Template.Spec), settings) {
 		object.Key = ""
 		isSearched := slices.Contains([]string{"ConfigMap", "Secret", "ServiceAccount"}, object.Kind)

@@ -12,9 +12,9 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // The choices of the flag --via: how the command connects to the members of etcd.
@@ -49,7 +49,7 @@ type memberClient struct {
 }
 
 // Members returns a client for all members.
-func (c *connector) Members(limits guard.Limits) members.API {
+func (c *connector) Members(limits snapshot.Limits) members.API {
 	return memberClient{probe.New(limits), c}
 }
 
@@ -59,12 +59,12 @@ func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who 
 }
 
 // Hashes reads the hashes of the members, through port-forwards where this is necessary.
-func (m memberClient) Hashes(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) map[guard.ID]etcd.Hash {
+func (m memberClient) Hashes(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) map[snapshot.ID]snapshot.Hash {
 	return m.Prober.Hashes(ctx, lookup.Map(endpoints, m.withDial), who)
 }
 
 // DisarmNoSpace disarms one NOSPACE alarm, through a port-forward if this is necessary.
-func (m memberClient) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, who etcd.Credentials, raisedBy guard.ID) error {
+func (m memberClient) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, who etcd.Credentials, raisedBy snapshot.ID) error {
 	return m.Prober.DisarmNoSpace(ctx, m.withDial(e), who, raisedBy)
 }
 
@@ -74,7 +74,7 @@ func (m memberClient) Administer(ctx context.Context, e etcd.Endpoint, who etcd.
 }
 
 // MoveLeader refuses, because only the function may take a step of a rollout.
-func (memberClient) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {
+func (memberClient) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, snapshot.ID) error {
 	return errors.New("the plugin moves no leader")
 }
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -18,11 +18,11 @@ import (
 // the right member.
 func TestMembersAreAskedThroughTheAPIServer(t *testing.T) {
 	f := &forwardingServer{t: t, pods: map[string]string{"etcd-0": startMember(t, 0xa0), "etcd-1": startMember(t, 0xa1)}}
-	m := NewConnector(viaPortForward, f.start()).Members(guard.DefaultLimits())
+	m := NewConnector(viaPortForward, f.start()).Members(snapshot.DefaultLimits())
 	reading := m.Probe(t.Context(), []etcd.Endpoint{
 		{Index: 0, Address: "10.0.0.1:2379", PodName: "etcd-0"}, {Index: 1, Address: "10.0.0.1:2379", PodName: "etcd-1"},
 	}, etcd.Credentials{})
-	for i, want := range []guard.ID{0xa0, 0xa1} {
+	for i, want := range []snapshot.ID{0xa0, 0xa1} {
 		if got := reading.Members[i]; !got.Reached || got.ID != want || got.Version != "3.6.16" {
 			t.Errorf("member %d: %+v", i, got)
 		}
@@ -150,7 +150,7 @@ func TestAutoReportsTheErrorsOfBothConnections(t *testing.T) {
 
 // The plugin decides like roll-fn, to show the next step. It must never carry out this step.
 func TestThePluginMovesNoLeader(t *testing.T) {
-	m := NewConnector(viaDirect, nil).Members(guard.DefaultLimits())
+	m := NewConnector(viaDirect, nil).Members(snapshot.DefaultLimits())
 	if err := m.MoveLeader(t.Context(), etcd.Endpoint{}, etcd.Credentials{}, 1); err == nil {
 		t.Error("no error")
 	}
@@ -162,8 +162,8 @@ func TestAMemberThatCannotBeAskedHasTheErrorOfThePortForward(t *testing.T) {
 	}
 	for _, via := range []string{ViaAuto, viaPortForward} {
 		endpoints := []etcd.Endpoint{{Address: unreachable, PodName: "etcd-0"}}
-		m := NewConnector(via, forbid).Members(guard.DefaultLimits()).Probe(t.Context(), endpoints, etcd.Credentials{}).Members[0]
-		if m.Problem != guard.Unreachable || !strings.Contains(m.Detail, "is forbidden") || strings.Contains(m.Detail, "TLS") {
+		m := NewConnector(via, forbid).Members(snapshot.DefaultLimits()).Probe(t.Context(), endpoints, etcd.Credentials{}).Members[0]
+		if m.Problem != snapshot.Unreachable || !strings.Contains(m.Detail, "is forbidden") || strings.Contains(m.Detail, "TLS") {
 			t.Errorf("%s: %+v", via, m)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 const refusedOnLocalhost = "failed to connect to localhost:2379: dial tcp4 127.0.0.1:2379: connect: connection refused"
@@ -25,7 +25,7 @@ func TestTLSIsSuspectedOnlyIfThePortForwardHasReachedTheMember(t *testing.T) {
 	} {
 		for _, config := range []*tls.Config{nil, {ServerName: "etcd-0"}} {
 			f := &forwardingServer{t: t, refusal: c.runtimeSays}
-			members := NewConnector(viaPortForward, f.start()).Members(guard.DefaultLimits())
+			members := NewConnector(viaPortForward, f.start()).Members(snapshot.DefaultLimits())
 			endpoint := etcd.Endpoint{Address: unreachable, PodName: "etcd-0", TLS: config}
 			got := fmt.Sprint(members.Probe(t.Context(), []etcd.Endpoint{endpoint}, etcd.Credentials{}).Members[0])
 			if !strings.Contains(got, c.want) || strings.Contains(got, "TLS") != c.suspectsTLS {

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Remedy goes with WhyNone.
@@ -12,10 +12,10 @@ const Remedy = "this command needs a network path to the pods, or the permission
 
 // WhyNone says why this command reaches no member although a pod is Ready. That is no evidence against any member. It is
 // "" if one has shown life, if only by refusing the credentials.
-func WhyNone(s guard.Snapshot) string {
+func WhyNone(s snapshot.Snapshot) string {
 	why := ""
 	for i, m := range s.Members {
-		switch isSilent := m.Problem == guard.Unreachable || m.Problem == guard.TimedOut; {
+		switch isSilent := m.Problem == snapshot.Unreachable || m.Problem == snapshot.TimedOut; {
 		case m.Reached, s.Busy(i) != "":
 			return ""
 		case !s.Pod(i).Usable():

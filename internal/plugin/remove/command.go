@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // removeOptions has the flags of kubectl etcdroll remove.
@@ -23,8 +25,8 @@ type removeOptions struct {
 	all           bool
 	allNamespaces bool
 	force         bool
-	dryRun        string         // one of dryRunChoices
-	next          []guard.Advice // what to do afterwards, printed once for all StatefulSets
+	dryRun        string          // one of dryRunChoices
+	next          []advice.Advice // what to do afterwards, printed once for all StatefulSets
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -43,7 +45,7 @@ Exit codes:
   1  error
   2  a StatefulSet stays as it is, for example during a rollout`,
 		Example: "  kubectl etcdroll remove etcd -n prod\n  kubectl etcdroll remove -A --dry-run=server",
-		Args:    o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return o.run(command.Context(), args) },
 	}
 	command.Flags().BoolVar(&o.all, "all", false, "remove etcdroll from all StatefulSets of the namespace")
@@ -90,7 +92,7 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 			code = plugin.ExitError
 		}
 	}
-	slices.SortFunc(o.next, func(a, b guard.Advice) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(o.next, func(a, b advice.Advice) int { return strings.Compare(a.String(), b.String()) })
 	for _, next := range slices.Compact(o.next) {
 		o.PrintLines(plugin.AdviceLines(o.Style(), "next: ", "      ", next))
 	}
@@ -172,19 +174,19 @@ func (f removeFacts) checkUnlocking(ctx context.Context, c *plugin.Cluster) erro
 		if err != nil {
 			return err
 		}
-		etcdrollWorks = in.Found != guard.No
+		etcdrollWorks = in.Found != snapshot.No
 		reason, remedy = f.refusal(etcdrollWorks)
 	}
 	if reason == "" {
 		return nil
 	}
-	subject := guard.Subject{Set: f.observed.Set}
+	subject := advice.Subject{Set: f.observed.Set}
 	problem := plugin.Problem{
 		What:     f.set.Namespace + "/" + f.set.Name + " was not changed",
-		Evidence: []string{reason}, Advice: []guard.Advice{remedy.For(subject)}, Flags: f.flags,
+		Evidence: []string{reason}, Advice: []advice.Advice{remedy.For(subject)}, Flags: f.flags,
 	}
 	if !etcdrollWorks && subject.Set.StatusCurrent() {
-		problem.LastResorts = []guard.Advice{guard.Say("").Run("If you accept this risk", "kubectl etcdroll remove NAME --force").For(subject)}
+		problem.LastResorts = []advice.Advice{advice.Say("").Run("If you accept this risk", "kubectl etcdroll remove NAME --force").For(subject)}
 	}
 	return problem.Fail(plugin.ExitStop)
 }

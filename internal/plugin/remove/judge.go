@@ -7,14 +7,15 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -48,41 +49,41 @@ func newRemoveFacts(live *report.LiveSet) removeFacts {
 // refusal returns why the StatefulSet must stay locked, so that Kubernetes replaces no pod by itself,
 // and the command that helps. Both are empty if unlocking restarts no pod. etcdrollWorks says that etcdroll
 // can still finish a rollout of the StatefulSet.
-func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy guard.Advice) {
+func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy advice.Advice) {
 	o := f.observed
-	finishRollout := guard.Say("").Run("To wait until etcdroll has finished", "kubectl etcdroll wait NAME")
+	finishRollout := advice.Say("").Run("To wait until etcdroll has finished", "kubectl etcdroll wait NAME")
 	switch {
 	case !etcdrollWorks:
-		finishRollout = guard.Say("Install etcdroll, if it is not installed.").Run("To let it replace them first", "kubectl etcdroll adopt NAME")
+		finishRollout = advice.Say("Install etcdroll, if it is not installed.").Run("To let it replace them first", "kubectl etcdroll adopt NAME")
 	case o.Paused:
-		finishRollout = guard.Say("The rollout is paused.").Run("To continue", "kubectl etcdroll resume NAME")
+		finishRollout = advice.Say("The rollout is paused.").Run("To continue", "kubectl etcdroll resume NAME")
 	case o.NeedsApproval():
-		finishRollout = guard.Say("The template is not approved.").Run("To see how to approve it", "kubectl etcdroll status NAME")
+		finishRollout = advice.Say("The template is not approved.").Run("To see how to approve it", "kubectl etcdroll status NAME")
 	case o.Blocked():
-		finishRollout = guard.Say("The rollout is blocked.").Run("To see why, and what to do", "kubectl etcdroll status NAME")
+		finishRollout = advice.Say("The rollout is blocked.").Run("To see why, and what to do", "kubectl etcdroll status NAME")
 	}
 	// An eviction opens a record too, which the function does not close during a pause.
 	hasNothingToCheck := o.Paused && o.Record.Step == nil && len(o.Record.Pods) == 0
 	switch {
 	case !o.Set.StatusCurrent():
-		return "Kubernetes has not processed its latest change yet", guard.Say("").Run("In a few seconds", "kubectl etcdroll remove NAME")
+		return "Kubernetes has not processed its latest change yet", advice.Say("").Run("In a few seconds", "kubectl etcdroll remove NAME")
 	case etcdrollWorks && report.IsHalted(o): // without etcdroll, nothing can resume the rollout
 		return fmt.Sprintf("its rollout is halted (%s)", o.Status.Reason),
-			guard.Say("Correct the template.").Run("To try the same template again", "kubectl etcdroll resume NAME")
+			advice.Say("Correct the template.").Run("To try the same template again", "kubectl etcdroll resume NAME")
 	case etcdrollWorks && f.isEvicting():
 		if o.Paused {
-			finishRollout = guard.Say("").Run("When the pod is back", "kubectl etcdroll remove NAME")
+			finishRollout = advice.Say("").Run("When the pod is back", "kubectl etcdroll remove NAME")
 		}
 		return "pod " + o.Set.PodName(o.Record.Eviction.Index) + " is being evicted", finishRollout
 	case len(f.outdated) > 0:
 		return "Kubernetes would otherwise replace these outdated pods now, without any check: " + strings.Join(f.outdated, ", "), finishRollout
 	case f.notReady != "":
 		const wait = "kubectl -n NAMESPACE wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m"
-		return "pod " + f.notReady + " is missing or not Ready", guard.Say("").Run("To wait for it", fmt.Sprintf(wait, f.set.Name, o.Set.Replicas))
+		return "pod " + f.notReady + " is missing or not Ready", advice.Say("").Run("To wait for it", fmt.Sprintf(wait, f.set.Name, o.Set.Replicas))
 	case etcdrollWorks && report.IsRolling(o) && !hasNothingToCheck:
 		return "etcdroll still checks the new pods", finishRollout
 	}
-	return "", guard.Advice{}
+	return "", advice.Advice{}
 }
 
 // isEvicting asks the pod, because the record keeps an eviction until the function writes again.
@@ -130,7 +131,7 @@ func (f removeFacts) change() (body map[string]any, lines []string) {
 	}}
 	// Without the label, a partition that does not lock the StatefulSet belongs to its owner.
 	s := f.observed.Set
-	hasPartition := s.Strategy == guard.RollingUpdate && s.Partition > 0
+	hasPartition := s.Strategy == snapshot.RollingUpdate && s.Partition > 0
 	if s.LockedByPartition() || s.Managed && hasPartition {
 		body["spec"] = patch.SpecWithPartition(0)
 		lines = append(lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
@@ -138,25 +139,25 @@ func (f removeFacts) change() (body map[string]any, lines []string) {
 	return body, lines
 }
 
-var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", events.LabelManaged)
+var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", keys.LabelManaged)
 
 // next says how the StatefulSet is updated from now on, and what its owner must still change outside the
 // cluster.
-func (f removeFacts) next() []guard.Advice {
-	list := []guard.Advice{guard.Say("Kubernetes now updates the pods by itself when you change the template")}
-	if f.observed.Set.Strategy == guard.OnDelete {
-		list[0] = guard.Say("under OnDelete, a pod gets a new template only when you restart it (" + runbook.Address + "restart-a-member-by-hand)")
+func (f removeFacts) next() []advice.Advice {
+	list := []advice.Advice{advice.Say("Kubernetes now updates the pods by itself when you change the template")}
+	if f.observed.Set.Strategy == snapshot.OnDelete {
+		list[0] = advice.Say("under OnDelete, a pod gets a new template only when you restart it (" + runbook.Address + "restart-a-member-by-hand)")
 	} else if len(f.outdated) > 0 {
-		list = append(list, guard.Say("Kubernetes now replaces "+strings.Join(f.outdated, ", ")+".").
+		list = append(list, advice.Say("Kubernetes now replaces "+strings.Join(f.outdated, ", ")+".").
 			Run("To wait for this", f.flags.Kubectl(f.set.Namespace, "rollout status statefulset/%s", f.set.Name)))
 	}
 	from := "your manifest too"
 	if tools := f.toolsThatLock(); len(tools) > 0 {
 		from = "the manifest too, which " + strings.Join(tools, " and ") + " applied"
 	}
-	list = append(list, guard.Say("remove the label "+events.LabelManaged+" and the partition from "+from+". Otherwise, the next deployment locks the StatefulSet again"))
-	if strings.Contains(f.set.Annotations["pulumi.com/waitFor"], events.Prefix) {
-		list = append(list, guard.Say("remove the annotation pulumi.com/waitFor from the Pulumi program. Otherwise, Pulumi waits for etcdroll"))
+	list = append(list, advice.Say("remove the label "+keys.LabelManaged+" and the partition from "+from+". Otherwise, the next deployment locks the StatefulSet again"))
+	if strings.Contains(f.set.Annotations["pulumi.com/waitFor"], keys.Prefix) {
+		list = append(list, advice.Say("remove the annotation pulumi.com/waitFor from the Pulumi program. Otherwise, Pulumi waits for etcdroll"))
 	}
 	return list
 }
@@ -168,7 +169,7 @@ func (f removeFacts) toolsThatLock() []string {
 	for _, entry := range f.set.ManagedFields {
 		fields := ownership.OwnedFields(entry)
 		locks := fields.Has(managedLabel) || fields.Has(ownership.Partition)
-		if locks && !plugin.IsByHand(entry.Manager) && entry.Manager != events.FieldManager {
+		if locks && !plugin.IsByHand(entry.Manager) && entry.Manager != keys.FieldManager {
 			tools = append(tools, terminal.OneLine(entry.Manager))
 		}
 	}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 type options struct {
@@ -69,7 +69,7 @@ func (o options) run(ctx context.Context, name, pod string) error {
 	}
 	r := &request{cluster: cluster, name: name, pod: pod, healthy: o.healthy, compared: &comparison{}}
 	err = o.replace(ctx, r)
-	mayHaveLent := !events.IsManaged(set.Labels) && (r.agreed != nil || set.Annotations[events.AnnotationReplacing] != "")
+	mayHaveLent := !keys.IsManaged(set.Labels) && (r.agreed != nil || set.Annotations[keys.AnnotationReplacing] != "")
 	if err != nil && o.dryRun == "none" && mayHaveLent {
 		o.tidyUp(ctx, r)
 	}
@@ -93,14 +93,14 @@ func (o options) replace(ctx context.Context, r *request) error {
 		return nil
 	case o.yes && f.needsChoice():
 		return f.refuse("only a person can choose between the copies, so nothing was changed",
-			guard.Say("Save them, and run this without --yes."))
+			advice.Say("Save them, and run this without --yes."))
 	case o.yes || o.confirms(ctx, f):
 		r.agreed = f
 		return o.work(ctx, r)
 	case f.needsChoice():
-		return f.refuse(unconfirmed, guard.Say("Run this again, and type the name of the pod."))
+		return f.refuse(unconfirmed, advice.Say("Run this again, and type the name of the pod."))
 	}
-	return f.refuse(unconfirmed, guard.Say("Run this again, and type the name of the pod, or add --yes."))
+	return f.refuse(unconfirmed, advice.Say("Run this again, and type the name of the pod, or add --yes."))
 }
 
 func (o options) showPlan(ctx context.Context, f *facts) {

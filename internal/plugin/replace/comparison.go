@@ -7,7 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // retryIncomparable keeps a command that looks every second from making the members hash all the time.
@@ -17,8 +17,8 @@ const retryIncomparable = 10 * time.Second
 // So the members are compared once before anything is destroyed, and once before the promotion.
 type comparison struct {
 	report.Comparison
-	leader  guard.ID
-	learner guard.ID // that had caught up by then, or 0
+	leader  snapshot.ID
+	learner snapshot.ID // that had caught up by then, or 0
 }
 
 // isValid says that the hashes still tell what this look needs to know. f has been judged with them.

@@ -13,12 +13,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -94,7 +95,7 @@ func (r *request) firstLook(ctx context.Context) (f *facts, err error) {
 
 func (f *facts) mayShowFaultSoon() bool {
 	isUnexplained := !f.begun && f.cause == "" && !f.row.Serves()
-	mayRun := f.row.Pod.Trouble == guard.NoTrouble || f.row.Pod.Trouble == guard.CrashLoop
+	mayRun := f.row.Pod.Trouble == snapshot.NoTrouble || f.row.Pod.Trouble == snapshot.CrashLoop
 	isBetweenCrashes := f.row.Failure.Error == "" || f.row.Member.Reached
 	return isUnexplained && mayRun && isBetweenCrashes
 }
@@ -203,7 +204,7 @@ func (f *facts) checkStatefulSet() error {
 		return f.refuse("the note of an earlier replacement cannot be read: "+err.Error(), dropNote)
 	case note.Pod != "" && note.Pod != f.pod:
 		return f.refuse("the replacement of "+note.Pod+" has not finished",
-			guard.Say("").Run("To finish it first", commandFor(note.Pod, note.Healthy)), dropNote)
+			advice.Say("").Run("To finish it first", commandFor(note.Pod, note.Healthy)), dropNote)
 	}
 	return nil
 }
@@ -219,14 +220,14 @@ func (f *facts) judge(evidence *report.Evidence) {
 	f.cause, _ = f.joined.Judge(f.row)
 }
 
-func (f *facts) leaderID() guard.ID { return f.Member(f.joined.Leader).ID }
+func (f *facts) leaderID() snapshot.ID { return f.Member(f.joined.Leader).ID }
 
 func (f *facts) checkMembers() error {
 	pod := f.row.Pod
 	// Without a readiness probe, a pod that crashes is Ready for a moment.
 	outOfReach := !f.row.Member.Reached && pod.Usable() && f.Now.Sub(pod.UpSince()) > 30*time.Second
 	couldStay := f.cause == "" && (!f.begun || f.oldIsListed())
-	var ofNote []guard.Advice
+	var ofNote []advice.Advice
 	if f.begun {
 		ofNote = append(ofNote, dropNote)
 	}
@@ -237,15 +238,15 @@ func (f *facts) checkMembers() error {
 		why := "its pod is Ready, so its member is healthy, or may only be out of this machine's reach"
 		return f.refuse(why, append(ofNote, seeStatus)...).final()
 	case couldStay && f.keepsItsCopy() && !f.moves:
-		move := guard.Say("To delete its good copy on purpose, and move it to a new volume, add --healthy.")
+		move := advice.Say("To delete its good copy on purpose, and move it to a new volume, add --healthy.")
 		return f.refuse("its member is healthy", append(ofNote, move)...).final()
 	case f.rest.Obstacle != nil && !f.hasJoined():
 		return f.refuseFor(f.rest.Obstacle)
 	case !f.Set.StatusCurrent():
-		return f.refuse("Kubernetes has not processed the latest change of the StatefulSet", guard.Say("That usually takes a moment."))
+		return f.refuse("Kubernetes has not processed the latest change of the StatefulSet", advice.Say("That usually takes a moment."))
 	case !f.begun && !pod.Exists:
 		return f.refuse("the pod does not exist, so a new member could not start",
-			guard.Say("Wait until Kubernetes has created it.").Run("If that lasts", seeStatus.Command))
+			advice.Say("Wait until Kubernetes has created it.").Run("If that lasts", seeStatus.Command))
 	}
 	return nil
 }
@@ -275,7 +276,7 @@ func (f *facts) needsHashes() bool { return f.destroys() || f.readyLearner() != 
 func (f *facts) lacksHashes() bool { return f.needsHashes() && !f.compared.isValid(f) }
 
 // readyLearner is the pod's member if only its promotion is left, else 0.
-func (f *facts) readyLearner() guard.ID {
+func (f *facts) readyLearner() snapshot.ID {
 	if !f.row.Entry.Learner || f.checkLearner() != nil {
 		return 0
 	}

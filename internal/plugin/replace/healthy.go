@@ -6,12 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // This file has what --healthy adds. A repair can only improve things, but a move costs a vote and a good copy, and can wait.
@@ -25,14 +27,14 @@ func (f *facts) checkMove(ctx context.Context, next report.Newcomer) error {
 		}
 		if f.Set.Managed && f.anotherMayStop() {
 			return f.refuse("etcdroll is about to restart a member, or has just done so",
-				guard.Say("Run this again when that pod is back.").Run("To keep a rollout from going on", "kubectl etcdroll pause NAME"))
+				advice.Say("Run this again when that pod is back.").Run("To keep a rollout from going on", "kubectl etcdroll pause NAME"))
 		}
 		if err := f.checkReturn(); err != nil {
 			return err
 		}
 		if f.revision == f.Record.Target && f.Record.Jobs.Refused && f.Set.Outdated(f.row.Pod) {
 			return f.refuse("the new pod would get a template that has failed its rehearsal",
-				guard.Say("Correct the template.").Run("To see the error", seeStatus.Command))
+				advice.Say("Correct the template.").Run("To see the error", seeStatus.Command))
 		}
 	}
 	if !f.oldIsListed() && !f.hasOldData {
@@ -40,10 +42,10 @@ func (f *facts) checkMove(ctx context.Context, next report.Newcomer) error {
 	}
 	switch f.room = volumes.RoomFor(ctx, f.cluster, next.Member, f.revision); {
 	case f.room.NoVolume != "":
-		return f.refuse("the new pod would get no volume: "+f.room.NoVolume, guard.Say("Supply an empty PersistentVolume first."))
+		return f.refuse("the new pod would get no volume: "+f.room.NoVolume, advice.Say("Supply an empty PersistentVolume first."))
 	case f.room.NoNode != "":
 		return f.refuse("the new pod would get no node ("+f.room.NoNode+")",
-			guard.Say("Add a node that fits, make room on one, or correct the template. This command does not count on an autoscaler."))
+			advice.Say("Add a node that fits, make room on one, or correct the template. This command does not count on an autoscaler."))
 	}
 	return nil
 }
@@ -56,9 +58,9 @@ func (f *facts) checkReturn() error {
 		return nil
 	}
 	s := f.Snapshot
-	s.Successors = make([]guard.Successor, f.index+1)
+	s.Successors = make([]snapshot.Successor, f.index+1)
 	s.Successors[f.index] = returning.Successor
-	if found := guard.JudgeGate(guard.ChangeSafe, s, guard.Plan{Pod: f.index, Evicts: true}); found.Blocks() {
+	if found := guard.JudgeGate(guard.ChangeSafe, s, snapshot.Plan{Pod: f.index, Evicts: true}); found.Blocks() {
 		return f.refuse("the new pod would get a template that is not safe: "+found.Measured, found.Advice)
 	}
 	return nil
@@ -84,12 +86,12 @@ func (f *facts) alone(call func(context.Context) error) func(context.Context) er
 		defer cancel()
 		record := f.Record
 		if record.UID != f.Set.UID { // the function would ignore it
-			record = roll.Record{UID: f.Set.UID}
+			record = rollout.Record{UID: f.Set.UID}
 		}
-		record.Eviction = &roll.Eviction{Index: f.index, PodUID: f.row.Pod.UID, At: f.Now.Add(time.Since(f.readAt))}
+		record.Eviction = &rollout.Eviction{Index: f.index, PodUID: f.row.Pod.UID, At: f.Now.Add(time.Since(f.readAt))}
 		text, err := stored.EncodeRecord(record)
 		if err == nil {
-			err = f.annotate(ctx, map[string]any{events.AnnotationRollout: text})
+			err = f.annotate(ctx, map[string]any{keys.AnnotationRollout: text})
 		}
 		if err != nil {
 			return err
@@ -99,7 +101,7 @@ func (f *facts) alone(call func(context.Context) error) func(context.Context) er
 }
 
 // withoutOwnEviction undoes what alone has recorded.
-func (f *facts) withoutOwnEviction() roll.Record {
+func (f *facts) withoutOwnEviction() rollout.Record {
 	record := f.Record
 	if e := record.Eviction; f.moves && e != nil && e.Index == f.index {
 		record.Eviction = nil

@@ -7,13 +7,14 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // refusal is why the next step is not taken. Once the work has begun, the command waits for its end, unless it is final.
@@ -30,17 +31,17 @@ func (r refusal) final() refusal {
 }
 
 var (
-	seeStatus = guard.Say("").Run("To see the members", "kubectl etcdroll status NAME")
-	dropNote  = guard.Say("").Run("To give that replacement up", "kubectl annotate statefulset NAME "+events.AnnotationReplacing+"-")
+	seeStatus = advice.Say("").Run("To see the members", "kubectl etcdroll status NAME")
+	dropNote  = advice.Say("").Run("To give that replacement up", "kubectl annotate statefulset NAME "+keys.AnnotationReplacing+"-")
 )
 
-func (f *facts) refuse(why string, advice ...guard.Advice) refusal {
+func (f *facts) refuse(why string, advised ...advice.Advice) refusal {
 	p := plugin.Problem{
 		What: "the member of " + f.subject() + " is not replaced", Evidence: []string{why},
 		Etcd: report.EtcdState(f.Observed), Flags: f.cluster.Flags,
 	}
-	for _, a := range advice {
-		p.Advice = append(p.Advice, a.For(guard.Subject{Set: f.Set}))
+	for _, a := range advised {
+		p.Advice = append(p.Advice, a.For(advice.Subject{Set: f.Set}))
 	}
 	return refusal{Problem: p}
 }
@@ -54,7 +55,7 @@ func endsTheWork(err error) bool {
 		return refused.isFinal
 	}
 	if failure, isByEtcd := errors.AsType[*probe.Failure](err); isByEtcd {
-		return failure.Problem == guard.PermissionDenied
+		return failure.Problem == snapshot.PermissionDenied
 	}
 	return plugin.IsPermanent(err)
 }
@@ -78,7 +79,7 @@ func inOneLine(err error) string {
 // unfinished explains why the work has ended. waitedFor is what has held up its last step, or "".
 func (r *request) unfinished(err error, waitedFor string) error {
 	p, code := plugin.Problem{Evidence: []string{plugin.ErrorText(err)}, Flags: r.cluster.Flags}, plugin.ExitError
-	again := guard.Say("").Run("To continue", commandFor(r.pod, r.healthy)).For(guard.Subject{Set: r.agreed.Set})
+	again := advice.Say("").Run("To continue", commandFor(r.pod, r.healthy)).For(advice.Subject{Set: r.agreed.Set})
 	var refused refusal
 	switch {
 	case errors.As(err, &refused):

@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // A locked StatefulSet creates each missing pod from status.currentRevision, and a pod that started on the old template
@@ -19,17 +19,17 @@ import (
 func (f *facts) announce(ctx context.Context, dryRun ...string) error {
 	pod := f.row.Pod
 	isAnnounced := pod.Missing() && f.revision == f.Set.CurrentRevision && f.Record.Step != nil
-	isHeldBack := f.Set.Strategy == guard.RollingUpdate && f.revision == f.Set.UpdateRevision && len(f.Outdated()) > 0
+	isHeldBack := f.Set.Strategy == snapshot.RollingUpdate && f.revision == f.Set.UpdateRevision && len(f.Outdated()) > 0
 	if !f.Set.Managed || !isHeldBack || isAnnounced {
 		return nil
 	}
-	w := roll.Write{Record: f.withoutOwnEviction(), Status: f.Status, CurrentRevision: f.revision}
-	w.Record.Promotion = &roll.Promotion{From: cmp.Or(f.Record.Base, f.Set.CurrentRevision), To: f.revision, Writes: 1}
-	w.Record.Step = &roll.Step{
-		Kind: roll.StepDelete, Index: f.index, PodUID: pod.UID, Target: f.revision, Partition: f.Set.Partition, Started: f.Now,
+	w := rollout.Write{Record: f.withoutOwnEviction(), Status: f.Status, CurrentRevision: f.revision}
+	w.Record.Promotion = &rollout.Promotion{From: cmp.Or(f.Record.Base, f.Set.CurrentRevision), To: f.revision, Writes: 1}
+	w.Record.Step = &rollout.Step{
+		Kind: rollout.StepDelete, Index: f.index, PodUID: pod.UID, Target: f.revision, Partition: f.Set.Partition, Started: f.Now,
 	}
 	if f.Blocked() { // its message may ask for this deletion, and would last until the step ends
-		w.Status.Phase, w.Status.Reason, w.Status.Message = roll.PhaseRolling, roll.ReasonReplacing, "a person replaces the member of "+f.pod
+		w.Status.Phase, w.Status.Reason, w.Status.Message = rollout.PhaseRolling, rollout.ReasonReplacing, "a person replaces the member of "+f.pod
 		w.Record.Command, w.Record.Purpose, w.Record.Refused = "", "", ""
 	}
 	p, err := patch.ForWrite(f.Object, &w)
@@ -41,7 +41,7 @@ func (f *facts) announce(ctx context.Context, dryRun ...string) error {
 
 // mustLendRevision is true again if a late write of the StatefulSet controller has undone the change.
 func (f *facts) mustLendRevision() bool {
-	getsAnother := f.Set.Strategy == guard.RollingUpdate && f.revision != f.Set.CurrentRevision
+	getsAnother := f.Set.Strategy == snapshot.RollingUpdate && f.revision != f.Set.CurrentRevision
 	return !f.Set.Managed && f.needsNewPod() && getsAnother
 }
 
@@ -53,7 +53,7 @@ func (f *facts) earlierRevision() string { return cmp.Or(f.old.CurrentRevision, 
 
 // mayRestoreRevision is false once no other pod runs the earlier revision, because etcd may have outgrown it.
 func (f *facts) mayRestoreRevision() bool {
-	runsIt := func(p guard.Pod) bool { return p.Revision == f.earlierRevision() && p.UID != f.row.Pod.UID }
+	runsIt := func(p snapshot.Pod) bool { return p.Revision == f.earlierRevision() && p.UID != f.row.Pod.UID }
 	return !f.Set.Managed && slices.ContainsFunc(f.Pods, runsIt)
 }
 
@@ -83,7 +83,7 @@ func (r *request) restoreAnyway(ctx context.Context) (left string) {
 func (f *facts) setCurrentRevision(ctx context.Context, revision string, dryRun ...string) error {
 	note := f.old
 	note.CurrentRevision = f.earlierRevision()
-	p, err := patch.CurrentRevision(f.Object, map[string]any{events.AnnotationReplacing: note.Encode()}, revision)
+	p, err := patch.CurrentRevision(f.Object, map[string]any{keys.AnnotationReplacing: note.Encode()}, revision)
 	if err != nil {
 		return err
 	}

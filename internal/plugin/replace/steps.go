@@ -15,12 +15,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -45,7 +46,7 @@ func (f *facts) steps() (list []step) {
 		return []step{last}
 	}
 	isAdded := f.hasNewMember()
-	learns := !slices.ContainsFunc(f.Members, func(m guard.Member) bool {
+	learns := !slices.ContainsFunc(f.Members, func(m snapshot.Member) bool {
 		return release.Lacks(release.Parse(m.Version), release.Learners)
 	})
 	doomed := "pod " + f.old.Pod
@@ -53,7 +54,7 @@ func (f *facts) steps() (list []step) {
 		doomed = "PersistentVolumeClaim " + strings.Join(f.oldClaims, ", ") + " and " + doomed
 	}
 	add(!f.begun, "note the old member and its claim on the StatefulSet", func(ctx context.Context) error {
-		return f.annotate(ctx, map[string]any{events.AnnotationReplacing: f.old.Encode()})
+		return f.annotate(ctx, map[string]any{keys.AnnotationReplacing: f.old.Encode()})
 	})
 	if !f.rest.Keeps(f.leaderID()) && !isAdded {
 		heir := f.rest.Keepers[0]
@@ -99,7 +100,7 @@ func (f *facts) ask(request any) func(context.Context) error {
 }
 
 // moveLeaderTo keeps the hashes valid, because only an election that nobody has asked for is a sign of trouble.
-func (f *facts) moveLeaderTo(heir guard.ID) func(context.Context) error {
+func (f *facts) moveLeaderTo(heir snapshot.ID) func(context.Context) error {
 	return func(ctx context.Context) error {
 		err := f.ask(&pb.MoveLeaderRequest{TargetID: uint64(heir)})(ctx)
 		if err == nil {
@@ -171,7 +172,7 @@ func (f *facts) checkLearner() error {
 	switch m := f.Member(f.index); {
 	case f.row.Entry.Name == "", f.row.IsSilent():
 		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.row.Claim.String(), f.row.Failure.Error, f.row.Pod.Detail, "its pod runs"))
-	case m.Reached && guard.Lag(f.Snapshot, m) > 0: // with authentication, a learner refuses the login
+	case m.Reached && snapshot.Lag(f.Snapshot, m) > 0: // with authentication, a learner refuses the login
 		return errors.New("the new member is catching up")
 	}
 	return nil
@@ -188,16 +189,16 @@ func (f *facts) finish(ctx context.Context) error {
 	if !f.row.Serves() {
 		return errors.New("the new member serves no reads yet")
 	}
-	annotations := map[string]any{events.AnnotationReplacing: nil}
+	annotations := map[string]any{keys.AnnotationReplacing: nil}
 	if f.Set.Managed {
-		record := f.withoutOwnEviction().WithReplacedMember(roll.ReplacedMember{Index: f.index, At: f.Now, Member: f.row.Entry.ID})
+		record := roll.WithReplacedMember(f.withoutOwnEviction(), rollout.ReplacedMember{Index: f.index, At: f.Now, Member: f.row.Entry.ID})
 		text, err := stored.EncodeRecord(record)
 		if err != nil {
 			return err
 		}
-		annotations[events.AnnotationRollout] = text
+		annotations[keys.AnnotationRollout] = text
 		if len(record.History) > 0 {
-			annotations[events.AnnotationHistory] = stored.EncodeHistory(record.History)
+			annotations[keys.AnnotationHistory] = stored.EncodeHistory(record.History)
 		}
 	}
 	return f.annotate(ctx, annotations)

@@ -8,9 +8,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 const (
@@ -114,11 +114,11 @@ func (o options) sayWhatIsLeft(ctx context.Context, r *request) {
 	evidence := report.ReadEvidence(ctx, r.cluster, latest.Object, latest.PodObjects)
 	left := evidence.AfterReplacement(evidence.Join(latest.Object, latest.Observed), r.agreed.joined.Rollout.Base)
 	if err != nil {
-		left = append([]guard.Advice{guard.Say("Wait until its pod is Ready.").Run("If that lasts", "kubectl describe pod POD")}, left...)
+		left = append([]advice.Advice{advice.Say("Wait until its pod is Ready.").Run("If that lasts", "kubectl describe pod POD")}, left...)
 	}
-	for _, advice := range left {
-		advice = advice.For(guard.Subject{Set: latest.Set, Pod: r.pod})
-		advice.Command = r.cluster.Flags.Command(advice.Command)
-		o.PrintLines(plugin.AdviceLines(o.Style(), "next: ", "      ", advice))
+	for _, advised := range left {
+		advised = advised.For(advice.Subject{Set: latest.Set, Pod: r.pod})
+		advised.Command = r.cluster.Flags.Command(advised.Command)
+		o.PrintLines(plugin.AdviceLines(o.Style(), "next: ", "      ", advised))
 	}
 }

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,8 +21,8 @@ func EtcdState(o roll.Observed) string { return healthOf(o, 0).String() }
 
 // MissingLock is nil unless Kubernetes may restart a pod by itself. A pod whose member was removed can be Ready, so a
 // pending update would go on, and take a second voter. Any apply can begin one, so the lock is needed in each case.
-func MissingLock(set guard.Set) *diagnosis.Obstacle {
-	if set.Managed || set.Strategy == guard.OnDelete || set.LockedByPartition() {
+func MissingLock(set snapshot.Set) *diagnosis.Obstacle {
+	if set.Managed || set.Strategy == snapshot.OnDelete || set.LockedByPartition() {
 		return nil
 	}
 	text := "Lock it before replace-member, which ends with how to unlock it. The lock restarts no pod."
@@ -30,18 +31,18 @@ func MissingLock(set guard.Set) *diagnosis.Obstacle {
 	}
 	return &diagnosis.Obstacle{
 		Why:    "StatefulSet " + set.Name + " is not locked, so Kubernetes could restart a second member meanwhile",
-		Remedy: diagnosis.LockStatefulSet.With(guard.Say(text).Run("To lock it", diagnosis.PartitionCommand(set, set.Replicas))),
+		Remedy: diagnosis.LockStatefulSet.With(advice.Say(text).Run("To lock it", diagnosis.PartitionCommand(set, set.Replicas))),
 	}
 }
 
 // AfterReplacement lists what is left for a person once the new member votes, in its order. base is that of
 // the rollout when the command began. The replacement of the last old pod ends the rollout, and c then has neither that
 // base nor its template.
-func (e *Evidence) AfterReplacement(c diagnosis.Cluster, base string) []guard.Advice {
+func (e *Evidence) AfterReplacement(c diagnosis.Cluster, base string) []advice.Advice {
 	const resume = "kubectl etcdroll resume NAME"
 	c.Rollout.Base = base
 	e.templates, _ = e.allTemplates()
-	var list []guard.Advice
+	var list []advice.Advice
 	revert, hasFlag := e.revertOfFlag(c)
 	if hasFlag {
 		list = append(list, revert)
@@ -49,21 +50,21 @@ func (e *Evidence) AfterReplacement(c diagnosis.Cluster, base string) []guard.Ad
 	switch {
 	case !c.Set.Managed:
 		if next := e.beforeUnlocking(c); next.Text != "" { // the other members need the flag too
-			return []guard.Advice{next}
+			return []advice.Advice{next}
 		}
 		return e.unlocking(c, list)
 	case c.Rollout.Paused && revert.Command != "":
 		return list
 	case c.Rollout.Paused:
-		return append(list, guard.Say("The rollout is paused.").Run("To end the pause", resume))
+		return append(list, advice.Say("The rollout is paused.").Run("To end the pause", resume))
 	case c.Rollout.Halted:
-		return append(list, guard.Say("The rollout is halted.").Run("If this member was the cause", resume))
+		return append(list, advice.Say("The rollout is halted.").Run("If this member was the cause", resume))
 	}
-	return append(list, guard.Say("").Run("To see the rollout", "kubectl etcdroll status NAME"))
+	return append(list, advice.Say("").Run("To see the rollout", "kubectl etcdroll status NAME"))
 }
 
 // beforeUnlocking is for pods that would lose their members one after the other, if Kubernetes updated them.
-func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) guard.Advice {
+func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) advice.Advice {
 	for _, r := range slices.Backward(c.Rows) {
 		if !c.Set.Outdated(r.Pod) {
 			continue
@@ -71,23 +72,23 @@ func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) guard.Advice {
 		switch risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); {
 		case risk == "":
 		case e.memberOn(c.Set.UpdateRevision, r.Index).StopRisk() != "": // a replacement would gain nothing
-			return guard.Say(keepLocked+r.Name+" may not survive a restart: "+risk+".").
+			return advice.Say(keepLocked+r.Name+" may not survive a restart: "+risk+".").
 				Run("To see why", "kubectl etcdroll adopt NAME --dry-run=client")
 		default:
 			return e.offerMove(c, r, keepLocked+r.Name+" has an older template: "+risk+".", "To replace its member too")
 		}
 	}
-	return guard.Advice{}
+	return advice.Advice{}
 }
 
 const keepLocked = "Keep the StatefulSet locked: "
 
 // unlocking takes the revert of the flag, if one is due. A person may skip that, so the unlock must be safe with both
 // templates, or come in one command with the revert.
-func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard.Advice {
+func (e *Evidence) unlocking(c diagnosis.Cluster, revert []advice.Advice) []advice.Advice {
 	const status = "kubectl etcdroll status NAME"
 	if c.Set.Unlocked() {
-		return append(revert, guard.Say("The StatefulSet is unlocked already.").Run("To see its members", status))
+		return append(revert, advice.Say("The StatefulSet is unlocked already.").Run("To see its members", status))
 	}
 	facts, unlock := e.pacedFacts(c), deletion.Proposal{Action: deletion.Unlock}
 	kept := deletion.Judge(unlock, facts)
@@ -99,13 +100,13 @@ func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard
 	case why == "":
 	case reverted.Answer == deletion.Safe && revert[0].Command != "":
 		text := "Unlock the StatefulSet only without " + joinFlag.String() + ": " + why + ". " + reverted.Caution()
-		return []guard.Advice{guard.Say(strings.TrimSpace(text)).Run("To revert that, and unlock it", revert[0].Command+" && "+command)}
+		return []advice.Advice{advice.Say(strings.TrimSpace(text)).Run("To revert that, and unlock it", revert[0].Command+" && "+command)}
 	default:
-		return append(revert, guard.Say(keepLocked+why+" ("+flagsRunbook+").").Run("For the next step", status))
+		return append(revert, advice.Say(keepLocked+why+" ("+flagsRunbook+").").Run("For the next step", status))
 	}
 	restarted := lookup.Map(deletion.Restarted(unlock, facts), func(pod deletion.Pod) string { return pod.Name })
 	text, purpose := "The StatefulSet is still locked.", "To unlock it"
-	if c.Set.Strategy == guard.OnDelete {
+	if c.Set.Strategy == snapshot.OnDelete {
 		text, purpose = "The StatefulSet still has the strategy OnDelete.", "Unless you want to keep that, to unlock it"
 	}
 	switch {
@@ -114,7 +115,7 @@ func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard
 	case len(restarted) > 0:
 		text += " Once it is unlocked, Kubernetes restarts " + strings.Join(restarted, ", ") + " without checking etcd. " + kept.Caution()
 	}
-	return append(revert, guard.Say(strings.TrimSpace(text)).Run(purpose, command))
+	return append(revert, advice.Say(strings.TrimSpace(text)).Run(purpose, command))
 }
 
 // pacedFacts adds what only the template shows: without a probe, a pod is Ready before its member is back.
@@ -135,14 +136,14 @@ func (e *Evidence) afterRevert(c diagnosis.Cluster) string {
 }
 
 // revertOfFlag is the way back from withoutFlags.
-func (e *Evidence) revertOfFlag(c diagnosis.Cluster) (advice guard.Advice, isDue bool) {
+func (e *Evidence) revertOfFlag(c diagnosis.Cluster) (advised advice.Advice, isDue bool) {
 	hasJoined := slices.ContainsFunc(c.Rows, func(r diagnosis.Row) bool { return r.Serves() && !c.Set.Outdated(r.Pod) })
 	if !hasJoined || e.templates[c.Rollout.Base] == nil {
-		return advice, false
+		return advised, false
 	}
 	before, now := e.memberOn(c.Rollout.Base, 0), e.memberOn(c.Set.UpdateRevision, 0)
 	if joinFlag.isSetIn(before) || !joinFlag.isSetIn(now) {
-		return advice, false
+		return advised, false
 	}
 	text := "If you have set " + joinFlag.String() + " only for a replacement, revert it"
 	purpose, edit := "To do so", flagRevertCommand(now, before, joinFlag.name)
@@ -150,10 +151,10 @@ func (e *Evidence) revertOfFlag(c diagnosis.Cluster) (advice guard.Advice, isDue
 	if c.Rollout.Paused {
 		text, purpose, edit = text+", and then resume the rollout", "For both", edit+" && kubectl etcdroll resume NAME"
 	}
-	if advice = guard.Say(text + "."); canEdit {
-		advice = advice.Run(purpose, edit)
+	if advised = advice.Say(text + "."); canEdit {
+		advised = advised.Run(purpose, edit)
 	}
-	return c.ChangeOfTemplate(diagnosis.RevertJoinFlag.With(advice), e.afterRevert(c)).Advice, true
+	return c.ChangeOfTemplate(diagnosis.RevertJoinFlag.With(advised), e.afterRevert(c)).Advice, true
 }
 
 // flagLeft reminds whoever has paused the rollout for a replacement.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // cause is what a person should look at first. Its zero value is none.
@@ -17,8 +17,8 @@ type cause struct {
 	// key names the finding of a gate, if the cause is one.
 	key        string
 	evidence   []string
-	advice     guard.Advice
-	lastResort guard.Advice
+	advice     advice.Advice
+	lastResort advice.Advice
 }
 
 // The predicates, which follow the name of the StatefulSet.
@@ -41,7 +41,7 @@ func describe(predicate string, list []diagnosis.Finding) cause {
 
 // setCause also fills the fields for programs, which have each part as one text.
 func (s *Status) setCause(c cause) {
-	subject := guard.Subject{Set: s.observed.Set}
+	subject := advice.Subject{Set: s.observed.Set}
 	c.advice, c.lastResort = c.advice.For(subject), c.lastResort.For(subject)
 	s.cause, s.Cause = c, strings.Join(c.evidence, "; ")
 	if c.key != "" {
@@ -50,19 +50,21 @@ func (s *Status) setCause(c cause) {
 	s.Advice, s.LastResort = s.Flags.Advice(c.advice), s.Flags.Advice(c.lastResort)
 }
 
-func (s *Status) setRemedy(advice guard.Advice) { s.remedy, s.Remedy = advice, s.Flags.Advice(advice) }
+func (s *Status) setRemedy(advice advice.Advice) { s.remedy, s.Remedy = advice, s.Flags.Advice(advice) }
 
-func (s *Status) addNote(note guard.Advice) { s.Notes = append(s.Notes, s.remember(note)) }
+func (s *Status) addNote(note advice.Advice) { s.Notes = append(s.Notes, s.remember(note)) }
 
-func (s *Status) addWarning(warning guard.Advice) {
+func (s *Status) addWarning(warning advice.Advice) {
 	s.Warnings = append(slices.Clip(s.Warnings), s.remember(warning))
 }
 
 // remember returns a note or a warning as text. It keeps the parts, so that the command is printed whole, and only once.
-func (s *Status) remember(note guard.Advice) string {
+func (s *Status) remember(note advice.Advice) string {
 	note.Command = s.Flags.Command(note.Command)
 	s.noteParts[note.String()] = note
 	return note.String()
 }
 
-func (s Status) partsOf(note string) guard.Advice { return cmp.Or(s.noteParts[note], guard.Say(note)) }
+func (s Status) partsOf(note string) advice.Advice {
+	return cmp.Or(s.noteParts[note], advice.Say(note))
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -60,7 +60,7 @@ func claimsWarning(list []diagnosis.Finding, status string) *check.Finding {
 	if len(list) == 0 {
 		return nil
 	}
-	return &check.Finding{Severity: check.Warn, Code: guard.Code(diagnosis.ClaimDeleted), What: describeClaims(list),
+	return &check.Finding{Severity: check.Warn, Code: snapshot.Code(diagnosis.ClaimDeleted), What: describeClaims(list),
 		Remedy: "restart and drain no such pod. For the way out, run: " + status}
 }
 

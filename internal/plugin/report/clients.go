@@ -7,7 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -50,9 +50,9 @@ func healthOf(o roll.Observed, ready int) Health {
 		if m.Reached || pod.Ready || !pod.Started.IsZero() {
 			running++
 		}
-		if m.Reached && m.Read == guard.Yes && m.Leader != 0 && !m.Learner {
+		if m.Reached && m.Read == snapshot.Yes && m.Leader != 0 && !m.Learner {
 			serving++
-			voters = cmp.Or(len(slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner })), voters)
+			voters = cmp.Or(len(slices.DeleteFunc(slices.Clone(m.Peers), func(p snapshot.Peer) bool { return p.Learner })), voters)
 		}
 	}
 	all := max(voters, o.Set.Replicas)

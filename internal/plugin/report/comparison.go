@@ -8,8 +8,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -19,7 +19,7 @@ const hashesLast = 5 * time.Minute
 // Comparison remembers the hashes of one StatefulSet, because a member applies no write while it hashes its database.
 // The zero value has none.
 type Comparison struct {
-	hashes map[guard.ID]etcd.Hash
+	hashes map[snapshot.ID]snapshot.Hash
 	of     []string // the alarms, and the members that were asked
 	at     time.Time
 }
@@ -46,7 +46,7 @@ func (c *Comparison) Age() time.Duration { return time.Since(c.at) }
 
 // hasher is a call that only the plugin makes.
 type hasher interface {
-	Hashes(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) map[guard.ID]etcd.Hash
+	Hashes(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) map[snapshot.ID]snapshot.Hash
 }
 
 // Renew makes each voter of the leader's cluster read its whole database.
@@ -63,7 +63,7 @@ func (c *Comparison) Renew(ctx context.Context, now diagnosis.Cluster, o *observ
 func (c *Comparison) AddTo(e *Evidence) { e.hashes = c.hashes }
 
 // onSuspicion returns nil unless members that run may have different data.
-func (c *Comparison) onSuspicion(ctx context.Context, e Evidence, o *observe.Observation) map[guard.ID]etcd.Hash {
+func (c *Comparison) onSuspicion(ctx context.Context, e Evidence, o *observe.Observation) map[snapshot.ID]snapshot.Hash {
 	if o == nil {
 		return nil
 	}

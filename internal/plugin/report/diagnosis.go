@@ -6,12 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -81,15 +84,15 @@ func (d causeFinder) alarm() cause {
 	if functionLooks := d.observed.Set.Managed && !d.Converged; functionLooks || !d.observed.OutOfSpace() {
 		return cause{}
 	}
-	advice := spaceAdvice(d.observed)
+	advised := spaceAdvice(d.observed)
 	if d.operator != "" {
-		advice = plugin.LeaveToOperator(d.set)
-	} else if advice.Command == "" || !d.observed.Set.Managed { // the command disarm is for managed StatefulSets
-		advice = guard.Say(advice.Text + " The alarm stays until you disarm it (" + runbook.Address + "etcd-is-out-of-space).")
+		advised = plugin.LeaveToOperator(d.set)
+	} else if advised.Command == "" || !d.observed.Set.Managed { // the command disarm is for managed StatefulSets
+		advised = advice.Say(advised.Text + " The alarm stays until you disarm it (" + runbook.Address + "etcd-is-out-of-space).")
 	}
-	largest := slices.MaxFunc(d.observed.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
+	largest := slices.MaxFunc(d.observed.Members, func(a, b snapshot.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
 	fact := fmt.Sprintf("etcd has raised the alarm for a full database; now the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
-	return cause{predicate: "is out of space", code: "NOSPACE", evidence: []string{fact}, advice: advice}
+	return cause{predicate: "is out of space", code: "NOSPACE", evidence: []string{fact}, advice: advised}
 }
 
 // membersDown names every pod that is down, and advises on the first.
@@ -102,7 +105,7 @@ func (d causeFinder) membersDown() cause {
 	if first.Cause == diagnosis.OutdatedCA {
 		return c
 	}
-	if d.Reason == roll.ReasonPodNotRecreated && d.signs[first.Subject].NotCreated == "" {
+	if d.Reason == rollout.ReasonPodNotRecreated && d.signs[first.Subject].NotCreated == "" {
 		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}
 	// A probe or a script that asks all members fails for one that has no pod.
@@ -125,7 +128,7 @@ func (d causeFinder) membersDown() cause {
 	case fault != "":
 		c.evidence = append(c.evidence, fault)
 	case isStranded && wait.Command != "":
-		c.advice = guard.Advice{}
+		c.advice = advice.Advice{}
 	}
 	if d.Health.State == noQuorum {
 		c.advice.Text = strings.TrimSpace("Do not restart a member that answers. " + c.advice.Text)
@@ -134,7 +137,7 @@ func (d causeFinder) membersDown() cause {
 	case mayHelp && d.offer.advice.Command != c.advice.Command:
 		c.lastResort = d.offer.advice
 	case wait.Command != "" && c.advice.Command == "" && first.Remedy.Action != diagnosis.RevertTemplate:
-		c.advice = guard.Say(strings.TrimSpace(c.advice.Text+" "+wait.Text)).Run(wait.Purpose, wait.Command)
+		c.advice = advice.Say(strings.TrimSpace(c.advice.Text+" "+wait.Text)).Run(wait.Purpose, wait.Command)
 	default:
 		c.lastResort = wait
 	}
@@ -143,11 +146,11 @@ func (d causeFinder) membersDown() cause {
 
 // functionCutOff blames no member for a silence that only the function meets.
 func (d causeFinder) functionCutOff() cause {
-	if d.Phase != roll.PhaseBlocked || d.Reason != roll.ReasonMemberUnreachable || d.Health.State != allUp {
+	if d.Phase != rollout.PhaseBlocked || d.Reason != rollout.ReasonMemberUnreachable || d.Health.State != allUp {
 		return cause{}
 	}
 	fact := "all members are reachable from here, but etcdroll's function could not reach them at its last check: " + d.wordsOfFunction()
-	return cause{evidence: []string{fact}, advice: d.observed.Advice(roll.ReasonNoMemberAnswers)}
+	return cause{evidence: []string{fact}, advice: d.observed.Advice(rollout.ReasonNoMemberAnswers)}
 }
 
 // wordsOfFunction is its message without the command.
@@ -159,27 +162,27 @@ func (d causeFinder) failedRehearsal() string {
 
 // rolloutFault is what would stop the rollout even if all members were up. Its advice has no revert, which would not help
 // a pod that needs the new template.
-func (d causeFinder) rolloutFault() (string, guard.Advice) {
-	if d.HaltID != "" && d.Reason == roll.ReasonHookFailed {
-		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run(d.offer.advice.Purpose, d.offer.advice.Command)
+func (d causeFinder) rolloutFault() (string, advice.Advice) {
+	if d.HaltID != "" && d.Reason == rollout.ReasonHookFailed {
+		return d.wordsOfFunction(), advice.Say("Repair the hook.").Run(d.offer.advice.Purpose, d.offer.advice.Command)
 	}
-	if d.Reason == roll.ReasonHookFailed { // it has failed again beside a stranded pod, which is a block
-		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run("To run it again", "kubectl etcdroll resume NAME")
+	if d.Reason == rollout.ReasonHookFailed { // it has failed again beside a stranded pod, which is a block
+		return d.wordsOfFunction(), advice.Say("Repair the hook.").Run("To run it again", "kubectl etcdroll resume NAME")
 	}
-	if unreadable := roll.ReasonClaimsUnreadable; d.Reason == unreadable || slices.Contains(d.observed.Record.Findings, string(unreadable)) {
+	if unreadable := rollout.ReasonClaimsUnreadable; d.Reason == unreadable || slices.Contains(d.observed.Record.Findings, string(unreadable)) {
 		const fault = "etcdroll may not get persistentvolumeclaims, so it replaces no pod until its Role allows that"
 		return fault, d.observed.Advice(unreadable)
 	}
 	if !d.objects {
-		return "", guard.Advice{}
+		return "", advice.Advice{}
 	}
 	if found := d.templateFinding(); found != nil {
 		return "the new template is refused: " + found.Key + ": " + found.What, found.Advice
 	}
 	if d.observed.Record.RehearsalSays != "" {
-		return d.failedRehearsal(), guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
+		return d.failedRehearsal(), advice.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
 	}
-	return "", guard.Advice{}
+	return "", advice.Advice{}
 }
 
 // templateFinding is the first objection of a gate to the new template; nil if there is none.
@@ -189,21 +192,21 @@ func (d causeFinder) templateFinding() *findings.Finding {
 
 // waitBeforeRepair is for a pod that is down and lacks the new template, while the function waits for a person. It then
 // repairs nothing, and offers nothing.
-func (d causeFinder) waitBeforeRepair() guard.Advice {
+func (d causeFinder) waitBeforeRepair() advice.Advice {
 	pod := lookup.Find(d.troubles, func(f diagnosis.Finding) bool {
 		return d.cluster.Deletion.Pod(f.Subject).NeedsNew && !f.Cause.OutlastsTemplate()
 	})
 	switch {
 	case pod == nil, d.HaltID != "": // every halt says how to end it
-		return guard.Advice{}
+		return advice.Advice{}
 	case d.observed.Paused:
-		return guard.Say("The pause keeps the new template from "+pod.Subject+".").
+		return advice.Say("The pause keeps the new template from "+pod.Subject+".").
 			Run("If that template is the cure, to end the pause", "kubectl etcdroll resume NAME")
-	case d.Reason == roll.ReasonNotApproved:
-		return guard.Say("The new template waits for its approval, also for "+pod.Subject+".").
+	case d.Reason == rollout.ReasonNotApproved:
+		return advice.Say("The new template waits for its approval, also for "+pod.Subject+".").
 			Run("If it is the cure, to approve it", "kubectl etcdroll approve NAME")
 	}
-	return guard.Advice{}
+	return advice.Advice{}
 }
 
 // blockedTemplate offers the revert beside the way forward.
@@ -214,15 +217,15 @@ func (d causeFinder) blockedTemplate() cause {
 	c := cause{predicate: "has a new template that does not pass", evidence: []string{d.offer.fact}, advice: d.cluster.Rollout.Revert}
 	forward := ""
 	switch found := d.templateFinding(); {
-	case d.Reason == roll.ReasonRehearsalFailed && d.Refused:
+	case d.Reason == rollout.ReasonRehearsalFailed && d.Refused:
 		c.evidence, forward = []string{d.wordsOfFunction()}, "Correct the template."
-	case d.Reason == roll.ReasonRehearsalFailed:
+	case d.Reason == rollout.ReasonRehearsalFailed:
 		c.evidence, forward = []string{d.wordsOfFunction()}, "If the template is right, supply what it lacks; etcdroll retries."
 	case found != nil && d.findingsLead:
 		c.key, c.evidence, forward, d.revert = found.Key, []string{found.What}, strings.TrimSuffix(found.Remedy, ".")+".", c.advice
 	case !d.Refused:
 		return cause{}
-	case d.observed.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:
+	case d.observed.Record.RehearsalSays != "" && d.Phase == rollout.PhaseBlocked:
 		c.evidence = []string{d.failedRehearsal(), d.offer.fact}
 	}
 	c.advice.Text = strings.TrimSpace(forward + " " + c.advice.Text)
@@ -230,14 +233,14 @@ func (d causeFinder) blockedTemplate() cause {
 }
 
 func (d causeFinder) invalidSettings() cause {
-	if d.Reason != roll.ReasonConfigInvalid || !isInSettingsFile(d.offer.fact) {
+	if d.Reason != rollout.ReasonConfigInvalid || !isInSettingsFile(d.offer.fact) {
 		return cause{}
 	}
 	return cause{predicate: cannotRollOut, code: string(d.Reason), evidence: []string{d.offer.fact}, advice: editSettings(d.set)}
 }
 
 // Explains says that a gate fails only because of the members that Cause names.
-func (s Status) Explains(o roll.Observed, f guard.Finding, plan guard.Plan) bool {
+func (s Status) Explains(o roll.Observed, f guard.Finding, plan snapshot.Plan) bool {
 	if s.Cause == "" || len(s.Down) == 0 || f.Key != "" {
 		return false
 	}

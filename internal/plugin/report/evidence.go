@@ -14,16 +14,16 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -36,8 +36,8 @@ type Evidence struct {
 	signs     map[string]diagnosis.Signs   // by pod
 	warnings  map[string]string            // by pod, as repeatedWarning returns them
 	jobPods   []diagnosis.Witnesses
-	deleted   guard.Claims
-	hashes    map[guard.ID]etcd.Hash
+	deleted   snapshot.Claims
+	hashes    map[snapshot.ID]snapshot.Hash
 	services  clientServices
 
 	// The rest is read at the first use, because only the answers of the members show whether it matters. The zero
@@ -45,10 +45,10 @@ type Evidence struct {
 	pods         map[string]*corev1.Pod
 	run          func(*corev1.Pod) diagnosis.Run
 	quotes       func(*corev1.Pod) diagnosis.Witnesses
-	missedPeers  func(*corev1.Pod) []guard.ID
+	missedPeers  func(*corev1.Pod) []snapshot.ID
 	allTemplates func() (revisions.List, error)
 	memberOn     func(revision string, index int) podspec.Member
-	severalNodes func() guard.Answer
+	severalNodes func() snapshot.Answer
 	// needsOn looks for the objects without which a pod of the revision does not start.
 	needsOn func(revision string) volumes.Needs
 	// pinning is a claim whose volume keeps the member from the nodes that the latest template selects.
@@ -80,7 +80,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 		signs: map[string]diagnosis.Signs{}, warnings: map[string]string{}, pods: map[string]*corev1.Pod{},
 	}
 	e.prepare(ctx, c, set)
-	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
+	if set.Annotations[keys.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		e.templates, _ = e.allTemplates()
 	}
 	e.services = e.readServices(ctx, c, set, pods)
@@ -104,7 +104,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	return e
 }
 
-func readDeletedClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) guard.Claims {
+func readDeletedClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) snapshot.Claims {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	return volumes.Deleted(ctx, c, set, pods)
@@ -131,10 +131,10 @@ func (e *Evidence) prepare(ctx context.Context, c *plugin.Cluster, set *appsv1.S
 		return podspec.MemberOf(setOn(revision), index, configMapsOn(revision))
 	}
 	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
-	e.severalNodes = sync.OnceValue(func() guard.Answer { return hasSeveralNodes(ctx, c) })
+	e.severalNodes = sync.OnceValue(func() snapshot.Answer { return hasSeveralNodes(ctx, c) })
 	e.run = onDemand(func(pod *corev1.Pod) diagnosis.Run { return readRun(ctx, c, pod) })
 	e.quotes = onDemand(func(pod *corev1.Pod) diagnosis.Witnesses { return e.readWitnesses(ctx, c, pod) })
-	e.missedPeers = onDemand(func(pod *corev1.Pod) []guard.ID { return readMissedPeers(ctx, c, pod) })
+	e.missedPeers = onDemand(func(pod *corev1.Pod) []snapshot.ID { return readMissedPeers(ctx, c, pod) })
 	e.needsOn = onDemand(func(revision string) volumes.Needs { return volumes.NeedsOf(ctx, c, setOn(revision)) })
 	e.pinning = onDemand(func(index int) diagnosis.Claim {
 		return volumes.Pinning(ctx, c, e.memberOn(set.Status.UpdateRevision, index))
@@ -162,7 +162,7 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 	}
 	again, ended := failed.State.Running, lastEnd(*failed)
 	if again != nil {
-		state := guard.Pod{Started: again.StartedAt.Time, ReadyChanged: observe.Pod(pod, "").ReadyChanged}
+		state := snapshot.Pod{Started: again.StartedAt.Time, ReadyChanged: observe.Pod(pod, "").ReadyChanged}
 		lastedBefore := ended.FinishedAt.Sub(ended.StartedAt.Time)
 		if diagnosis.WasReady(state) || c.Clock().Sub(state.Started) > lastedBefore+time.Minute {
 			return diagnosis.Failure{}
@@ -239,23 +239,23 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	note, _ := stored.ReplacementIn(set.Annotations) // replace-member reports a note that cannot be read
 	// replace-member changes the current revision for a while, and its note then has the earlier one.
 	base := cmp.Or(o.Record.Base, note.CurrentRevision, o.Set.CurrentRevision)
-	rollout := diagnosis.Rollout{
+	rollOut := diagnosis.Rollout{
 		Base: base, Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
 		Revert: revertTo(set, e.templates[base]),
 	}
 	if step := o.Record.Step; step != nil && o.Record.Eviction == nil {
-		rollout.CameUp = !o.Record.Pods[step.Index].Ready.IsZero()
+		rollOut.CameUp = !o.Record.Pods[step.Index].Ready.IsZero()
 	}
-	if IsRolling(o) && phaseOf(o) == roll.PhaseRolling {
-		rollout.Prepares = slices.Contains([]roll.Reason{roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCurrentRevisionSet}, o.Status.Reason)
+	if IsRolling(o) && phaseOf(o) == rollout.PhaseRolling {
+		rollOut.Prepares = slices.Contains([]rollout.Reason{rollout.ReasonRehearsing, rollout.ReasonRunningHook, rollout.ReasonCurrentRevisionSet}, o.Status.Reason)
 	}
 	if !o.Set.Managed {
-		rollout.Replaces = replacedByKubernetes(o)
+		rollOut.Replaces = replacedByKubernetes(o)
 	}
 	c := diagnosis.Join(diagnosis.Facts{
 		Snapshot: o.Snapshot, Failures: e.failures, Claims: e.claims, Hashes: e.hashes, Signs: e.signs, Runs: e.runsOf(o),
 		Deletion: deletionFacts(o),
-		Rollout:  rollout, QuorumLost: healthOf(o, 0).State == noQuorum,
+		Rollout:  rollOut, QuorumLost: healthOf(o, 0).State == noQuorum,
 		Changed: e.templates.ChangedFields(base, o.Set.UpdateRevision),
 		Note:    note,
 	})
@@ -271,7 +271,7 @@ func deletionFacts(o roll.Observed) deletion.Facts {
 		return deletion.Facts{}
 	}
 	facts := o.DeletionFacts()
-	if facts.Unchecked = ""; o.Claims.Read == guard.No {
+	if facts.Unchecked = ""; o.Claims.Read == snapshot.No {
 		facts.Unchecked = "First check that its claim is not being deleted, which this command could not read."
 	}
 	return facts
@@ -286,8 +286,8 @@ func (e *Evidence) runsOf(o roll.Observed) map[string]diagnosis.Run {
 		hasHadTime := !pod.Started.IsZero() && o.Now.Sub(pod.Started) >= usualStart
 		// The pod of a member that waits for its peers can be Ready, and then only the other pods show a fault. If all
 		// members wait, nothing but their logs tells that from a network that drops the calls of this command.
-		showsFault := len(e.failures) > 0 || diagnosis.WhyDown(o.Snapshot, i) != "" || o.Member(i).Problem == guard.TimedOut
-		isDown := o.Member(i).Read != guard.Yes && showsFault
+		showsFault := len(e.failures) > 0 || diagnosis.WhyDown(o.Snapshot, i) != "" || o.Member(i).Problem == snapshot.TimedOut
+		isDown := o.Member(i).Read != snapshot.Yes && showsFault
 		canBeRead := e.pods[name] != nil && !pod.NodeSilent && !pod.Terminating
 		if hasHadTime && isDown && canBeRead {
 			runs[name] = e.run(e.pods[name])

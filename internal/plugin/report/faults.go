@@ -3,9 +3,10 @@ package report
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // fault is a diagnosis.Finding with a command that can be pasted.
@@ -51,7 +52,7 @@ func (s *Status) addFaults(c diagnosis.Cluster, found faults) {
 		all = slices.Concat(found.claims, found.ofData, found.troubles, found.leftOver)
 	}
 	for _, f := range all {
-		advice := f.Remedy.For(guard.Subject{Set: c.Set})
+		advice := f.Remedy.For(advice.Subject{Set: c.Set})
 		s.Faults = append(s.Faults, fault{
 			f.Subject, f.Cause, f.Evidence, s.Flags.Advice(advice), s.Flags.Command(advice.Command),
 			f.Remedy.Risk, f.Remedy.Action,
@@ -71,7 +72,7 @@ func (e *Evidence) newMemberFails(c diagnosis.Cluster, f diagnosis.Finding) bool
 	if f.Cause != diagnosis.Unfinished || r.Entry.ID == 0 {
 		return false
 	}
-	hasFault := r.Pod.Trouble != guard.NoTrouble && !r.Failure.Kind.IsOfData()
+	hasFault := r.Pod.Trouble != snapshot.NoTrouble && !r.Failure.Kind.IsOfData()
 	return hasFault && e.Newcomer(c, *r).PodJoins
 }
 

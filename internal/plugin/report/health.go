@@ -3,10 +3,13 @@ package report
 import (
 	"fmt"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -37,11 +40,11 @@ func (s *Status) addHealth(observed roll.Observed) {
 	s.Healthy = anyAnswers(observed) && len(s.Down) == 0 && len(observed.Alarms) == 0
 }
 
-func spaceAdvice(observed roll.Observed) guard.Advice {
-	if room := guard.JudgeGate(guard.DatabaseBelowQuota, observed.Snapshot, guard.HealthOnly); !room.Passed {
+func spaceAdvice(observed roll.Observed) advice.Advice {
+	if room := guard.JudgeGate(guard.DatabaseBelowQuota, observed.Snapshot, snapshot.HealthOnly); !room.Passed {
 		return room.Advice
 	}
-	advice := observed.Advice(roll.ReasonOutOfSpace)
+	advice := observed.Advice(rollout.ReasonOutOfSpace)
 	advice.Text = "Every database has room again."
 	return advice
 }
@@ -73,7 +76,7 @@ func (s Status) phaseText() terminal.Cell {
 // PhaseWord is the phase for people, to whom Pending would announce a rollout.
 func (s Status) PhaseWord() string {
 	if onlyEvicts(s.observed) {
-		return string(roll.ReasonEvicting)
+		return string(rollout.ReasonEvicting)
 	}
 	return string(s.Phase)
 }

@@ -1,13 +1,14 @@
 package report
 
 import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // whatADeletedPodGets is "" unless a template is held back. Many procedures of vendors change the template and then
 // delete pods, and take for granted that these come back with the change.
-func whatADeletedPodGets(o roll.Observed, phase roll.Phase) string {
+func whatADeletedPodGets(o roll.Observed, phase rollout.Phase) string {
 	set := o.Set
 	if set.Deleting || set.Replicas == 0 || !set.StatusCurrent() {
 		return ""
@@ -18,9 +19,9 @@ func whatADeletedPodGets(o roll.Observed, phase roll.Phase) string {
 		return old + "; from " + set.PodName(set.Partition) + " up, the latest"
 	case !allGetLatest:
 		return old
-	case len(o.Outdated()) == 0, phase == roll.PhaseRolling:
+	case len(o.Outdated()) == 0, phase == rollout.PhaseRolling:
 		return ""
-	case set.Strategy == guard.RollingUpdate && set.Partition == 0:
+	case set.Strategy == snapshot.RollingUpdate && set.Partition == 0:
 		return ""
 	}
 	return "the latest template (" + set.UpdateRevision + ")"

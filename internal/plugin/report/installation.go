@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // FindObstacle checks the installation, as far as the user may read it. It returns nil if it finds no fault.
@@ -37,7 +37,7 @@ func (s Status) isEtcdrollsTurn() bool {
 	case onlyEvicts(s.observed):
 		return s.evictionIsOverdue()
 	}
-	return s.Reason != roll.ReasonNotApproved && s.WaitsFor == "" && !s.WaitsUntil.After(s.now)
+	return s.Reason != rollout.ReasonNotApproved && s.WaitsFor == "" && !s.WaitsUntil.After(s.now)
 }
 
 // AddObstacle makes a fault of the installation the cause, unless that would hide another one.
@@ -45,15 +45,15 @@ func (s *Status) AddObstacle(found *check.Finding) {
 	if found == nil {
 		return
 	}
-	advice := guard.Say(found.Remedy)
+	advised := advice.Say(found.Remedy)
 	if s.notRunning = found.Code == install.CodeNotRunning; s.notRunning {
-		advice = guard.Say("").Run("To see why", found.Commands[0])
+		advised = advice.Say("").Run("To see why", found.Commands[0])
 	}
 	if p := s.Problem(); found.Severity == check.Stop && p.What == "" {
 		evidence := append([]string{found.What}, p.Evidence...)
-		s.setCause(cause{predicate: cannotRollOut, code: string(found.Code), evidence: evidence, advice: advice})
+		s.setCause(cause{predicate: cannotRollOut, code: string(found.Code), evidence: evidence, advice: advised})
 		return
 	}
-	advice.Text = strings.TrimSpace(found.What + ". " + advice.Text)
-	s.addWarning(advice)
+	advised.Text = strings.TrimSpace(found.What + ". " + advised.Text)
+	s.addWarning(advised)
 }

@@ -10,12 +10,12 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // witnessesOfJob adds what the function does not store about the latest pod of a rehearsal or a hook: what it demands of
 // a node, and the output of a hook that has failed.
-func witnessesOfJob(ctx context.Context, c *plugin.Cluster, namespace string, job *roll.Job) []diagnosis.Witnesses {
+func witnessesOfJob(ctx context.Context, c *plugin.Cluster, namespace string, job *rollout.Job) []diagnosis.Witnesses {
 	if job == nil || job.Over {
 		return nil
 	}

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Journal is the Narrator of status --watch, which goes on between rollouts. The zero value is ready.
@@ -60,7 +60,7 @@ func (j *Journal) News(s Status) []Told {
 	}
 	lines = append(lines, j.Present(s)...)
 	nothingIsKnown := !s.observed.Probed && s.Ready == s.Replicas
-	if nothingIsKnown || s.Phase == roll.PhaseRolling || s.RestartsAsPlanned() {
+	if nothingIsKnown || s.Phase == rollout.PhaseRolling || s.RestartsAsPlanned() {
 		return lines
 	}
 	for _, m := range s.Members {

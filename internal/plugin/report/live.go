@@ -11,13 +11,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -99,7 +99,7 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 func (v *LiveSet) readEvidence(ctx context.Context) {
 	read := ReadEvidence
 	// A pipeline looks every few seconds, maybe for days. A fault of the surroundings ends in a block or a halt.
-	if phase := roll.Phase(v.Set.Annotations[events.AnnotationPhase]); v.looksOften && (phase == roll.PhaseRolling || phase == roll.PhasePending) {
+	if phase := rollout.Phase(v.Set.Annotations[keys.AnnotationPhase]); v.looksOften && (phase == rollout.PhaseRolling || phase == rollout.PhasePending) {
 		read = readOwnEvidence
 	}
 	v.evidence = read(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
@@ -187,7 +187,7 @@ func WatchNote(err error) string {
 // ConnectionKey returns another text when the command must connect to the members again, because a pod, an
 // address or a setting has changed.
 func (v *LiveSet) ConnectionKey() string {
-	text := fmt.Sprint(v.Set.Generation, v.Set.Annotations[events.AnnotationConfig])
+	text := fmt.Sprint(v.Set.Generation, v.Set.Annotations[keys.AnnotationConfig])
 	for _, name := range slices.Sorted(maps.Keys(v.Pods)) {
 		text += " " + string(v.Pods[name].UID) + " " + observe.MemberIP(v.Pods[name], v.Now())
 	}
@@ -198,7 +198,7 @@ func (v *LiveSet) ConnectionKey() string {
 type membersAnswer struct {
 	observed  *observe.Observation // nil if the members were not asked
 	problem   string               // why they were not asked, or not all could be read
-	hashes    map[guard.ID]etcd.Hash
+	hashes    map[snapshot.ID]snapshot.Hash
 	clockSkew time.Duration // how far the API server's clock is ahead of the local clock
 
 	// mayRestOnUser says that the function need not have the ConfigProblem of the observation.
@@ -219,7 +219,7 @@ func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnsw
 	if p := observed.ConfigProblem; p != nil {
 		a.mayRestOnUser = mayRestOnUser(ctx, c, observed.Object, p)
 	}
-	if p := observed.ConfigProblem; p != nil && p.Reason == roll.ReasonConfigInvalid && observed.Members == nil {
+	if p := observed.ConfigProblem; p != nil && p.Reason == rollout.ReasonConfigInvalid && observed.Members == nil {
 		if guessed, _, err := c.Observer(withoutConfig{c.API}).Measure(ctx, observed.Target); err == nil && anyAnswers(guessed.Observed) {
 			a.observed, guessed.ConfigProblem, guessed.Object = guessed, p, observed.Object
 		}
@@ -237,7 +237,7 @@ type withoutConfig struct{ observe.API }
 func (w withoutConfig) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
 	set, now, err := w.API.GetStatefulSet(ctx, namespace, name)
 	if err == nil {
-		delete(set.Annotations, events.AnnotationConfig)
+		delete(set.Annotations, keys.AnnotationConfig)
 	}
 	return set, now, err
 }
@@ -264,7 +264,7 @@ func (a membersAnswer) copyTo(o *roll.Observed) {
 	if asked.Members == nil {
 		return
 	}
-	o.Probed, o.Members = true, make([]guard.Member, len(asked.Members))
+	o.Probed, o.Members = true, make([]snapshot.Member, len(asked.Members))
 	for i, m := range asked.Members {
 		if o.Pod(i).UID == asked.Pod(i).UID {
 			o.Members[i] = m

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -61,7 +61,7 @@ func newMemberStatus(observed roll.Observed, i int) memberStatus {
 }
 
 // addAnswer adds what the member at index i answered.
-func (m *memberStatus) addAnswer(s guard.Snapshot, i int) {
+func (m *memberStatus) addAnswer(s snapshot.Snapshot, i int) {
 	answer := s.Member(i)
 	if !answer.Reached {
 		m.Role = "silent"
@@ -72,12 +72,12 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i int) {
 	}
 	m.Role, m.Version, m.ID, m.leaderless = "follower", answer.Version, answer.ID.String(), answer.Leader == 0
 	switch {
-	case i == s.LeaderIndex(), answer.ID == answer.Leader && answer.Read == guard.Yes: // a member that is cut off names none
+	case i == s.LeaderIndex(), answer.ID == answer.Leader && answer.Read == snapshot.Yes: // a member that is cut off names none
 		m.Role = "leader"
 	case answer.Learner:
 		m.Role = "learner"
 	}
 	if s.Commit > 0 && answer.Last.Applied > 0 { // both are known
-		m.Lag = new(guard.Lag(s, answer))
+		m.Lag = new(snapshot.Lag(s, answer))
 	}
 }

@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -13,7 +14,7 @@ import (
 // movesDone includes a move that the members show already. The record counts it only when its step ends.
 func movesDone(o roll.Observed) int {
 	step := o.Record.Step
-	isUncounted := step != nil && step.Kind == roll.StepMove && !o.Record.MovedAt.Equal(step.Started)
+	isUncounted := step != nil && step.Kind == rollout.StepMove && !o.Record.MovedAt.Equal(step.Started)
 	if isUncounted && o.LeaderIndex() == step.ToIndex {
 		return o.Record.LeaderMoves + 1
 	}
@@ -28,7 +29,7 @@ func Predict(o roll.Observed) roll.Forecast {
 	if !restarts || index < 0 || index >= min(len(o.Pods), len(o.Members)) {
 		return forecast
 	}
-	id, leader := cmp.Or(o.Member(index).ID, o.Record.Members[index]), o.LeaderDespite(guard.HealthOnly.Despite(index))
+	id, leader := cmp.Or(o.Member(index).ID, o.Record.Members[index]), o.LeaderDespite(snapshot.HealthOnly.Despite(index))
 	if id == 0 || leader < 0 {
 		return forecast
 	}

@@ -8,11 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -56,7 +57,7 @@ func (n *Narrator) Believe(s Status) Status {
 		return s
 	}
 	n.faultSince = cmp.Or(n.faultSince, s.now)
-	if s.Phase == roll.PhaseRolling && s.now.Sub(n.faultSince) < believedAfter {
+	if s.Phase == rollout.PhaseRolling && s.now.Sub(n.faultSince) < believedAfter {
 		return s.undiagnosed()
 	}
 	return s
@@ -196,7 +197,7 @@ func (n *Narrator) Untold(p plugin.Problem) plugin.Problem {
 		p.Etcd = ""
 	}
 	if plain := (terminal.Style{}); slices.Equal(p.WhatToDo(plain), told.WhatToDo(plain)) {
-		p.Advice, p.LastResorts, p.Runbook = []guard.Advice{guard.Say("See above.")}, nil, ""
+		p.Advice, p.LastResorts, p.Runbook = []advice.Advice{advice.Say("See above.")}, nil, ""
 	}
 	if slices.Equal(p.Evidence, told.Evidence) {
 		p.Evidence, p.Witnesses = nil, nil
@@ -205,7 +206,7 @@ func (n *Narrator) Untold(p plugin.Problem) plugin.Problem {
 }
 
 func (s Status) mayStillStart() bool {
-	return s.Cause != "" && s.Phase == roll.PhaseRolling && s.onlyTheNewPodFails()
+	return s.Cause != "" && s.Phase == rollout.PhaseRolling && s.onlyTheNewPodFails()
 }
 
 // longWait does not wait with a Warning that repeats, which often names a mistake long before the halt.
@@ -236,7 +237,7 @@ func (s Status) IsOutdated() bool {
 }
 
 func (s Status) isStopped() bool {
-	return s.Reason != "" && s.Phase != roll.PhaseRolling && !s.Converged
+	return s.Reason != "" && s.Phase != rollout.PhaseRolling && !s.Converged
 }
 
 // standstill describes a stop or a fault. The gist leaves out the measurements, which differ at each look.
@@ -259,11 +260,11 @@ func (s Status) standstill() (gist string, texts []string) {
 		}
 		texts = []string{safetext.WithDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; ")))}
 		texts = slices.Concat(texts, p.Quotes(terminal.Style{}), []string{"  etcd: " + s.Health.String()}, p.WhatToDo(terminal.Style{}))
-	case s.Phase == roll.PhasePaused && s.Paused:
+	case s.Phase == rollout.PhasePaused && s.Paused:
 		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
-	case s.Reason == roll.ReasonNotApproved:
+	case s.Reason == rollout.ReasonNotApproved:
 		texts = []string{stopWords(s.Phase, s.Reason) + "; to approve, run: " + s.Command("approve")}
-	case isStopped && s.Reason != roll.ReasonPaused && !s.hasNothingToRoll():
+	case isStopped && s.Reason != rollout.ReasonPaused && !s.hasNothingToRoll():
 		texts = []string{safetext.WithDetail(stopWords(s.Phase, s.Reason), s.Message)}
 	default:
 		return "", nil
@@ -299,14 +300,14 @@ func (s Status) awaited() (text, detail string) {
 		return "waiting until all members are healthy", ""
 	case restarts && o.Probed && guard.ReadyFor(o.Snapshot, index) <= o.Limits.ReadyTime(o.Set.MinReady)+believedAfter:
 		return "", ""
-	case s.Reason == roll.ReasonRehearsing, s.Reason == roll.ReasonRunningHook:
+	case s.Reason == rollout.ReasonRehearsing, s.Reason == rollout.ReasonRunningHook:
 		// Only the function's message says why the pod of a Job does not start.
 		return "waiting: " + terminal.OneLine(s.Message), ""
-	case s.Reason == roll.ReasonMovingLeader:
+	case s.Reason == rollout.ReasonMovingLeader:
 		return "waiting until the leadership has moved, and clients have followed", ""
-	case s.Reason == roll.ReasonReconnecting:
+	case s.Reason == rollout.ReasonReconnecting:
 		return "waiting until clients and peers have found the restarted member", ""
-	case s.Reason == roll.ReasonNotHealthy, s.Reason == roll.ReasonMemberBusy:
+	case s.Reason == rollout.ReasonNotHealthy, s.Reason == rollout.ReasonMemberBusy:
 		message, _ := plugin.SplitMessage(s.Message)
 		return "waiting until all members are healthy", message
 	}

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -35,9 +37,9 @@ func (e *Evidence) Newcomer(c diagnosis.Cluster, r diagnosis.Row) Newcomer {
 func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool) Newcomer {
 	lackedBy := func(revision string) []flag { return lackedFlags(c, r, e.memberOn(revision, r.Index)) }
 	current, update := c.Set.CurrentRevision, c.Set.UpdateRevision
-	abandoned := r.Pod.Trouble != guard.NoTrouble && r.Pod.Revision != current && r.Pod.Revision != update
-	inUse := func(p guard.Pod) bool { return p.Revision == current && p.UID != r.Pod.UID } // or etcd may have outgrown it
-	keepsCurrent := c.Set.Strategy == guard.RollingUpdate && slices.ContainsFunc(c.Pods, inUse) && lackedBy(current) == nil
+	abandoned := r.Pod.Trouble != snapshot.NoTrouble && r.Pod.Revision != current && r.Pod.Revision != update
+	inUse := func(p snapshot.Pod) bool { return p.Revision == current && p.UID != r.Pod.UID } // or etcd may have outgrown it
+	keepsCurrent := c.Set.Strategy == snapshot.RollingUpdate && slices.ContainsFunc(c.Pods, inUse) && lackedBy(current) == nil
 	keepsCurrent = keepsCurrent && !e.isAboutTemplate(c, r, moves)
 	// A sound member can wait until its template is whole again. Any other is better off on the new template.
 	if canWait := moves && r.Serves(); keepsCurrent && !canWait && e.needsOn(current).Missing != "" {
@@ -74,15 +76,15 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	case MissingLock(c.Set) != nil: // before any advice to change the template
 		n.Obstacle = MissingLock(c.Set)
 	case err != nil:
-		advice := guard.Say("It must be replaced by hand: " + runbook.Address + "a-member-has-lost-its-data")
-		if c.Template.Data == guard.Ephemeral {
+		advice := advice.Say("It must be replaced by hand: " + runbook.Address + "a-member-has-lost-its-data")
+		if c.Template.Data == snapshot.Ephemeral {
 			advice.Text = "Let no other pod restart, also afterwards: it would lose its data too. " + advice.Text
 		}
 		n.Obstacle = &diagnosis.Obstacle{Why: err.Error(), Remedy: diagnosis.ReplaceByHand.With(advice)}
 	case ruling.Answer == deletion.Forbidden && needs.Missing != "":
-		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.SupplyObject.With(guard.Say("Create " + needs.Missing + " first."))}
+		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.SupplyObject.With(advice.Say("Create " + needs.Missing + " first."))}
 	case ruling.Answer == deletion.Forbidden:
-		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(guard.Say("Wait until that is over."))}
+		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(advice.Say("Wait until that is over."))}
 	case keepsCurrent && (!risksGoodCopy || !changesNothing):
 	case lackedBy(update) != nil:
 		n.Obstacle = withoutFlags(c, r.Index, n.Member, lackedBy(update))
@@ -118,11 +120,11 @@ func (e *Evidence) isAboutTemplate(c diagnosis.Cluster, r diagnosis.Row, moves b
 }
 
 // objectionsTo leaves out the stop hooks of the running pods. The others do not stop, and this one has nothing to lose.
-func objectionsTo(next podspec.Member, s guard.Snapshot, index int) guard.Verdict {
+func objectionsTo(next podspec.Member, s snapshot.Snapshot, index int) guard.Verdict {
 	if len(s.Template.Risks) > 0 {
 		s.Template.Risks = next.Risks()
 	}
-	return guard.Judge(s, guard.HealthOnly.Despite(index)).Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported).Causes()
+	return guard.Judge(s, snapshot.HealthOnly.Despite(index)).Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported).Causes()
 }
 
 func peerURLs(c diagnosis.Cluster, r diagnosis.Row, next podspec.Member) string {
@@ -140,10 +142,10 @@ func lackedFlags(c diagnosis.Cluster, r diagnosis.Row, next podspec.Member) (lac
 	if !joinFlag.isSetIn(next) {
 		lacked = append(lacked, joinFlag)
 	}
-	peers := []guard.Peer{{Name: next.Value("name").Text, URLs: peerURLs(c, r, next)}}
+	peers := []snapshot.Peer{{Name: next.Value("name").Text, URLs: peerURLs(c, r, next)}}
 	for _, other := range c.Rows {
 		if other.Index != r.Index && other.Entry.ID != 0 {
-			peers = append(peers, guard.Peer{Name: cmp.Or(other.Entry.Name, other.Name), URLs: other.Entry.URLs})
+			peers = append(peers, snapshot.Peer{Name: cmp.Or(other.Entry.Name, other.Name), URLs: other.Entry.URLs})
 		}
 	}
 	var want []string
@@ -169,7 +171,7 @@ func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []
 	why := "a new member needs " + strings.Join(lookup.Map(lacked, flag.String), " ")
 	names := lookup.Map(lacked, func(f flag) string { return "--" + f.name })
 	set := "Set " + strings.Join(names, " and ")
-	advice := guard.Say(set + " only for replace-member, so that no healthy member restarts (" + flagsRunbook + ").")
+	advice := advice.Say(set + " only for replace-member, so that no healthy member restarts (" + flagsRunbook + ").")
 	switch edit := flagCommand(next, index, lacked...); {
 	case edit != "" && c.Rollout.ByKubectl && c.Set.Managed:
 		advice = advice.Run("To pause the rollout, and set it", pause+" && "+edit)

@@ -10,14 +10,15 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // CheckNodes warns if one node holds the quorum. It has no commands, so it changes no exit code.
 func CheckNodes(ctx context.Context, c *plugin.Cluster, o roll.Observed) []check.Finding {
-	if found := sharedNode(o, func() guard.Answer { return hasSeveralNodes(ctx, c) }); found != nil {
+	if found := sharedNode(o, func() snapshot.Answer { return hasSeveralNodes(ctx, c) }); found != nil {
 		return []check.Finding{*found}
 	}
 	return nil
@@ -34,7 +35,7 @@ func CheckNodesOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 
 // sharedNode is silent on a cluster with a single node, where nothing can be done. If that cannot be ruled out, the
 // finding is a note. Silence would hide it from all who have permissions only in their namespace.
-func sharedNode(o roll.Observed, listsSeveralNodes func() guard.Answer) *check.Finding {
+func sharedNode(o roll.Observed, listsSeveralNodes func() snapshot.Answer) *check.Finding {
 	what, remedy := diagnosis.SharedNode(o.Snapshot)
 	if what == "" {
 		return nil
@@ -44,9 +45,9 @@ func sharedNode(o roll.Observed, listsSeveralNodes func() guard.Answer) *check.F
 		return found
 	}
 	switch several := listsSeveralNodes(); {
-	case several == guard.No:
+	case several == snapshot.No:
 		return nil
-	case several == guard.Unknown && !rolloutHasGathered(o):
+	case several == snapshot.Unknown && !rolloutHasGathered(o):
 		found.Severity = check.Note
 		found.What += ". This command cannot list the nodes, so it does not know whether the cluster has another one"
 	}
@@ -59,21 +60,21 @@ func rolloutHasGathered(o roll.Observed) bool {
 	return last != nil && last.QuorumOn != "" && last.QuorumOn == o.NodeWithQuorum()
 }
 
-func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) guard.Answer {
+func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) snapshot.Answer {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	switch nodes, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 2}); {
 	case err != nil:
-		return guard.Unknown
+		return snapshot.Unknown
 	case len(nodes.Items) > 1:
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }
 
 // sharedNodeLines give way to a fault, so that a small terminal shows one thing to do.
 func (s Status) sharedNodeLines(style terminal.Style, wide bool) []string {
-	hasFault := s.Cause != "" || s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted
+	hasFault := s.Cause != "" || s.Phase == rollout.PhaseBlocked || s.Phase == rollout.PhaseHalted
 	if s.SharedNode == nil || hasFault && !wide {
 		return nil
 	}

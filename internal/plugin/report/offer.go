@@ -4,10 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -23,19 +24,19 @@ type Offer struct {
 
 	// fact and advice are the parts of Message. Unlike Text, advice also has a command that repairs nothing.
 	fact    string
-	advice  guard.Advice
+	advice  advice.Advice
 	pod     string
 	isRisky bool
 }
 
 // Rejudge takes a status that the function has written, or would write.
-func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
+func (s Status) Rejudge(status rollout.Status, record rollout.Record) Offer {
 	rest, proposal := deletion.Cut(status.Message)
 	switch {
 	case proposal.Action == 0:
 		return withoutDeletion(rest, record.Command)
 	case s.deletionFacts == nil, proposal.Action == deletion.Accept && s.deletionFacts().NobodyAnswers:
-		next := guard.Say("").Run("For the next step", "kubectl etcdroll status "+s.Name+" -n "+s.Namespace)
+		next := advice.Say("").Run("For the next step", "kubectl etcdroll status "+s.Name+" -n "+s.Namespace)
 		return Offer{Message: rest + "; for the next step, run: " + next.Command, fact: rest, advice: next}
 	}
 	facts := s.deletionFacts()
@@ -45,7 +46,7 @@ func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	}
 	// Only for want of a permission does the function ask to delete a pod whose member serves.
 	pod, isAboutOnePod := facts.Pod(proposal.Pod), proposal.Action == deletion.Delete || proposal.Action == deletion.Update
-	hasRecovered := pod.Serves && status.Reason != roll.ReasonDeleteNeeded
+	hasRecovered := pod.Serves && status.Reason != rollout.ReasonDeleteNeeded
 	isGone := proposal.Action == deletion.Delete && !pod.Exists
 	offer, ruling := withoutDeletion(rest, ""), deletion.Judge(proposal, facts)
 	switch isForbidden := ruling.Answer == deletion.Forbidden; {

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // This file finds what would keep the pod of a template from starting, in the objects to which the template ties it.
@@ -40,7 +41,7 @@ func (e *Evidence) withPinnedVolume(found cause, c diagnosis.Cluster, rehearsalH
 	for _, r := range c.Rows {
 		pod := c.Deletion.Pod(r.Name)
 		isHeldBack := pod.IsNext && rehearsalHasNoNode
-		isStuck := r.Pod.Trouble == guard.Unschedulable && !pod.NeedsNew && r.Claim.State == diagnosis.Usable
+		isStuck := r.Pod.Trouble == snapshot.Unschedulable && !pod.NeedsNew && r.Claim.State == diagnosis.Usable
 		if !isHeldBack && !isStuck {
 			continue
 		}
@@ -60,13 +61,13 @@ func (e *Evidence) withPinnedVolume(found cause, c diagnosis.Cluster, rehearsalH
 }
 
 // offerMove prints replace-member --healthy if that command would agree, and otherwise what must come first.
-func (e *Evidence) offerMove(c diagnosis.Cluster, r diagnosis.Row, why, purpose string) guard.Advice {
+func (e *Evidence) offerMove(c diagnosis.Cluster, r diagnosis.Row, why, purpose string) advice.Advice {
 	if !diagnosis.AnyAnswers(c.Snapshot) {
-		return guard.Say(why).Run("For the next step", "kubectl etcdroll status NAME")
+		return advice.Say(why).Run("For the next step", "kubectl etcdroll status NAME")
 	}
 	first := cmp.Or(c.Replacing(r.Index).Obstacle, c.AgainstMove(r.Index), e.NewcomerFor(c, r, true).Obstacle)
 	if first == nil {
-		return guard.Say(why).Run(purpose, "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
+		return advice.Say(why).Run(purpose, "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
 	}
 	advice := first.Remedy.Advice
 	advice.Text = strings.TrimSpace(why + " replace-member cannot move it yet: " + first.Why + ". " + advice.Text)

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -21,14 +22,14 @@ func plannedRestart(o roll.Observed, grace time.Duration) (index int, found bool
 	switch {
 	case IsHalted(o):
 		return 0, false
-	case isAllowed && o.Now.Before(eviction.ReadyDeadline(o.Snapshot)):
+	case isAllowed && o.Now.Before(roll.EvictionDeadline(*eviction, o.Snapshot)):
 		return eviction.Index, true
 	case step == nil, !IsRolling(o), o.Blocked():
 		return 0, false
-	case step.Kind == roll.StepMove, step.Kind == roll.StepAwaitMissingPod:
+	case step.Kind == rollout.StepMove, step.Kind == rollout.StepAwaitMissingPod:
 		return 0, false
 	}
-	return step.Index, o.Now.Before(o.Record.ReadyDeadline(*step, o.Snapshot).Add(grace))
+	return step.Index, o.Now.Before(roll.ReadyDeadline(o.Record, *step, o.Snapshot).Add(grace))
 }
 
 // restartingPod names the pod of plannedRestart, whose member may still have to join; "" if there is none.
@@ -41,13 +42,13 @@ func restartingPod(o roll.Observed) string {
 
 // onlyEvicts says that a pod of a converged StatefulSet is being evicted. The record then looks like that of a rollout.
 func onlyEvicts(o roll.Observed) bool {
-	hasReopened := o.Status.Phase == roll.PhaseConverged && phaseOf(o) == roll.PhasePending
+	hasReopened := o.Status.Phase == rollout.PhaseConverged && phaseOf(o) == rollout.PhasePending
 	return o.Record.Eviction != nil && isUnchanged(o) && hasReopened
 }
 
 // evictionIsOverdue needs an eviction in the record.
 func (s Status) evictionIsOverdue() bool {
-	return !s.now.Before(s.observed.Record.Eviction.ReadyDeadline(s.observed.Snapshot))
+	return !s.now.Before(roll.EvictionDeadline(*s.observed.Record.Eviction, s.observed.Snapshot))
 }
 
 // partOfARestart are the causes that a sound pod also shows while it stops, waits for a node, or joins its peers.
@@ -66,7 +67,7 @@ func (s Status) RestartsAsPlanned() bool {
 		return s.Cause == ""
 	}
 	// An autoscaler adds a node only once the pod is there, so a template is not wrong because none fits yet.
-	waitsForANode := s.observed.Pod(index).Trouble == guard.Unschedulable
+	waitsForANode := s.observed.Pod(index).Trouble == snapshot.Unschedulable
 	return !slices.ContainsFunc(s.Faults, func(f fault) bool {
 		isNormal := slices.Contains(partOfARestart, f.Cause) || f.Cause == diagnosis.BadTemplate && waitsForANode
 		return f.Subject != s.observed.Set.PodName(index) || !isNormal

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Problem is the one answer that all commands give about this StatefulSet. If nothing is wrong, What is empty. The
@@ -20,27 +21,27 @@ func (s Status) Problem() plugin.Problem { return s.ProblemFor(false) }
 func (s Status) ProblemFor(wide bool) plugin.Problem {
 	p := plugin.Problem{Etcd: s.Health.String(), Witnesses: s.Witnesses, Flags: s.Flags}
 	p.What, p.Code = s.headline()
-	list, then := lookup.Where(s.open, findings.Finding.IsLasting), []guard.Advice(nil)
+	list, then := lookup.Where(s.open, findings.Finding.IsLasting), []advice.Advice(nil)
 	switch {
 	case s.Cause != "" && s.cause.key != "":
 		p = findings.AddTo(p, s.open, wide)
 		p.Evidence, p.LastResorts = append(p.Evidence, s.cause.evidence...), slices.Insert(p.LastResorts, 0, s.cause.lastResort)
-		then = []guard.Advice{s.revert.For(guard.Subject{Set: s.observed.Set})}
+		then = []advice.Advice{s.revert.For(advice.Subject{Set: s.observed.Set})}
 	case s.Cause != "":
-		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []guard.Advice{s.cause.advice}
-		p.LastResorts = []guard.Advice{s.cause.lastResort}
+		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []advice.Advice{s.cause.advice}
+		p.LastResorts = []advice.Advice{s.cause.lastResort}
 	case s.onlyRestarts() && s.hasNothingToRoll():
 		p.Evidence = []string{"Kubernetes replaces " + s.restarting + ", within the usual time so far"}
 	case s.IsDegraded():
 		p.Evidence = slices.Clone(s.Down)
-		p.Advice = []guard.Advice{guard.Say("").Run("To see why", s.Command("status"))}
+		p.Advice = []advice.Advice{advice.Say("").Run("To see why", s.Command("status"))}
 	case s.Converged:
 	case s.podsAreBack():
 		p.Evidence = []string{"all pods are Ready again, and etcdroll waits for the cool-down"}
 	case s.isInStep():
 		p.Evidence = []string{s.Step.String()}
 	case s.findingsLead:
-		list, then = s.open, []guard.Advice{s.offer.advice, guard.Say("The rollout then continues by itself.")}
+		list, then = s.open, []advice.Advice{s.offer.advice, advice.Say("The rollout then continues by itself.")}
 	default:
 		p.Evidence, p.Advice = s.lastReport()
 	}
@@ -59,56 +60,56 @@ func (s Status) ProblemFor(wide bool) plugin.Problem {
 
 // hasNothingToRoll includes the reason Forming, with which the function only waits for members, as after a drain.
 func (s Status) hasNothingToRoll() bool {
-	return s.Converged || s.Phase == phaseUnmanaged || s.Reason == roll.ReasonForming
+	return s.Converged || s.Phase == phaseUnmanaged || s.Reason == rollout.ReasonForming
 }
 
 // podsAreBack says that the function still reports a pod that is Ready by now. It writes again after the cool-down.
 func (s Status) podsAreBack() bool {
-	return s.Reason == roll.ReasonForming && s.Healthy && slices.Contains(s.observed.Record.BlockedBy, string(guard.PodsReady))
+	return s.Reason == rollout.ReasonForming && s.Healthy && slices.Contains(s.observed.Record.BlockedBy, string(guard.PodsReady))
 }
 
 // headline prefers the reason of a halt or a block as its code, because alerts and runbooks go by that.
 func (s Status) headline() (what, code string) {
 	name, reason := s.Namespace+"/"+s.Name, string(s.Reason)
 	switch {
-	case s.Phase == roll.PhaseHalted && s.AutoResumes && s.Cause == "":
+	case s.Phase == rollout.PhaseHalted && s.AutoResumes && s.Cause == "":
 		return "", ""
-	case s.Phase == roll.PhaseHalted:
+	case s.Phase == rollout.PhaseHalted:
 		return "the rollout of " + name + " has halted", reason
-	case s.Refused && s.Phase == roll.PhasePaused:
+	case s.Refused && s.Phase == rollout.PhasePaused:
 		return "the rollout of " + name + " is paused, and its new template is refused", s.cause.key
 	case s.Refused:
 		return "the new template of " + name + " is refused", cmp.Or(s.cause.key, reason)
-	case s.Phase == roll.PhaseBlocked && s.Reason != roll.ReasonForming:
+	case s.Phase == rollout.PhaseBlocked && s.Reason != rollout.ReasonForming:
 		return "the rollout of " + name + " is blocked", cmp.Or(s.cause.key, reason)
 	case s.Cause != "":
 		return name + " " + s.cause.predicate, cmp.Or(s.cause.key, s.cause.code)
 	case s.onlyRestarts(), s.podsAreBack():
 	case s.IsDegraded():
 		return name + " " + isNotHealthy, "MemberDown"
-	case s.Phase == roll.PhaseBlocked:
+	case s.Phase == rollout.PhaseBlocked:
 		return name + " " + isNotHealthy, reason
 	}
 	return "", ""
 }
 
 // lastReport is for what only the function knows.
-func (s Status) lastReport() (evidence []string, advice []guard.Advice) {
+func (s Status) lastReport() (evidence []string, advised []advice.Advice) {
 	switch {
 	case !s.showsMessage:
-		return []string{s.Message}, []guard.Advice{s.remedy}
+		return []string{s.Message}, []advice.Advice{s.remedy}
 	case s.AutoResumes:
 		return []string{"the cause of the halt is gone, and etcdroll resumes the rollout by itself"}, nil
 	case s.offer.Text != "": // it is the cure, and the general remedy only says how to avoid it next time
-		return []string{s.offer.fact}, []guard.Advice{s.offer.advice, guard.Say(s.remedy.Text)}
+		return []string{s.offer.fact}, []advice.Advice{s.offer.advice, advice.Say(s.remedy.Text)}
 	case s.offer.advice.Command == s.remedy.Command && !s.CauseGone:
-		return []string{s.offer.fact}, []guard.Advice{s.remedy}
+		return []string{s.offer.fact}, []advice.Advice{s.remedy}
 	}
-	return []string{s.offer.fact}, []guard.Advice{s.offer.advice, s.remedy}
+	return []string{s.offer.fact}, []advice.Advice{s.offer.advice, s.remedy}
 }
 
 // resumeAdvice has the command that ends a halt, and when to run it.
-func (s Status) resumeAdvice() guard.Advice {
+func (s Status) resumeAdvice() advice.Advice {
 	purpose := "When the cause is fixed"
 	switch {
 	case s.Paused:
@@ -116,7 +117,7 @@ func (s Status) resumeAdvice() guard.Advice {
 	case s.Reason.NeedsNewTemplate():
 		purpose = "Another template ends the halt by itself. To try the same one again"
 	}
-	return guard.Say("").Run(purpose, s.Command("resume"))
+	return advice.Say("").Run(purpose, s.Command("resume"))
 }
 
 // ResumeAdvice is resumeAdvice as text.

@@ -1,10 +1,10 @@
 package report
 
 import (
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -26,12 +26,12 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	s.Warnings, s.templateNotes = lookup.Map(remarks.Warnings, terminal.OneLine), lookup.Map(remarks.Notes, terminal.OneLine)
 	s.Notes = append(s.Notes, s.templateNotes...)
 	for _, loop := range observed.Loops() {
-		s.addWarning(guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command))
+		s.addWarning(advice.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command))
 	}
 	// If etcd has no quorum, its silence says nothing about the function's connection.
 	mayBeWell := healthOf(observed, s.Ready).State != noQuorum
 	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed && mayBeWell {
-		s.addWarning(guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace)))
+		s.addWarning(advice.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace)))
 	}
 }
 

@@ -6,20 +6,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // revertTo takes nil for a revision that could not be read.
-func revertTo(set *appsv1.StatefulSet, earlier *revisions.Revision) guard.Advice {
+func revertTo(set *appsv1.StatefulSet, earlier *revisions.Revision) advice.Advice {
 	switch {
 	case earlier == nil:
 		return install.Revert(set, 0)
 	case !fitsImmutableFields(withTemplate(set, earlier.Template)):
-		return guard.Say("The earlier template does not fit the claim templates or the selector, so to go back, see " +
+		return advice.Say("The earlier template does not fit the claim templates or the selector, so to go back, see " +
 			runbook.Address + "recreate-the-statefulset")
 	}
 	return install.Revert(set, earlier.Number)

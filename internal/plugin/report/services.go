@@ -11,10 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -34,7 +34,7 @@ func (s *Status) addServices(services clientServices) {
 	case len(services.dead) > 0:
 		s.Health.Detail += ", but not through Service " + strings.Join(services.dead, " or ")
 		for _, name := range services.dead {
-			note := guard.Say("Service "+name+" has no endpoint at which etcd serves clients.").
+			note := advice.Say("Service "+name+" has no endpoint at which etcd serves clients.").
 				Run("To compare its selector and its targetPort with the pods", s.Flags.Kubectl(s.Namespace, "describe service %s", name))
 			s.addNote(note)
 			s.deadServices = append(s.deadServices, note.String())

@@ -8,25 +8,25 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // This file tells a wrong setting, which also stops the function, from what only this command cannot read.
 
 // mayRestOnUser says that the function, which has other permissions, need not have this problem.
-func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, p *roll.ConfigProblem) bool {
-	if p.Reason != roll.ReasonConfigInvalid {
-		return p.Reason == roll.ReasonCredentialsInvalid
+func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, p *rollout.ConfigProblem) bool {
+	if p.Reason != rollout.ReasonConfigInvalid {
+		return p.Reason == rollout.ReasonCredentialsInvalid
 	}
-	names := append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig])
+	names := append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[keys.AnnotationConfig])
 	return slices.ContainsFunc(names, func(name string) bool {
-		if !guard.IsPlainName(name) {
+		if !advice.IsPlainName(name) {
 			return false
 		}
 		_, err := c.API.ConfigMap(ctx, set.Namespace, name)
@@ -50,7 +50,7 @@ func (s *Status) addSettingsProblem(mayRestOnUser bool) {
 	case hasOther:
 		note.Text = "a setting is wrong too (" + string(p.Reason) + "): " + fact + "."
 	default:
-		advice := guard.Say(s.observed.Advice(p.Reason).Text).Run(note.Purpose, note.Command)
+		advice := advice.Say(s.observed.Advice(p.Reason).Text).Run(note.Purpose, note.Command)
 		if isInSettingsFile(fact) {
 			advice = editSettings(s.set)
 		}
@@ -62,10 +62,10 @@ func (s *Status) addSettingsProblem(mayRestOnUser bool) {
 
 func isInSettingsFile(problem string) bool { return strings.HasPrefix(problem, settings.ConfigKey+":") }
 
-func editSettings(set *appsv1.StatefulSet) guard.Advice {
-	name := set.Annotations[events.AnnotationConfig]
-	if !guard.IsPlainName(name) {
-		return guard.Say("Correct the name of the ConfigMap in the annotation " + events.AnnotationConfig + ".")
+func editSettings(set *appsv1.StatefulSet) advice.Advice {
+	name := set.Annotations[keys.AnnotationConfig]
+	if !advice.IsPlainName(name) {
+		return advice.Say("Correct the name of the ConfigMap in the annotation " + keys.AnnotationConfig + ".")
 	}
-	return guard.Say("").Run("To correct the settings", "kubectl edit configmap "+name+" -n "+set.Namespace)
+	return advice.Say("").Run("To correct the settings", "kubectl edit configmap "+name+" -n "+set.Namespace)
 }

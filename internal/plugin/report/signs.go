@@ -14,8 +14,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -91,7 +91,7 @@ func readRun(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) diagnosis.
 }
 
 // readMissedPeers needs only the last seconds, because etcd repeats the warning every 5 to 15.
-func readMissedPeers(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) []guard.ID {
+func readMissedPeers(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) []snapshot.ID {
 	return diagnosis.MissedPeers(readEtcdLog(ctx, c, pod, corev1.PodLogOptions{SinceSeconds: new(int64(25))}))
 }
 

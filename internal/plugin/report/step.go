@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -35,13 +37,13 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 	step := &stepStatus{Kind: string(s.Kind), Pod: observed.Set.PodName(s.Index), Started: s.Started}
 	var until time.Time
 	switch s.Kind {
-	case roll.StepMove:
+	case rollout.StepMove:
 		step.State = fmt.Sprintf("%s from %s to %s", MovingLeader, step.Pod, observed.Set.PodName(s.ToIndex))
 		until = s.Started.Add(observed.Limits.CallWindow)
-	case roll.StepAwaitMissingPod:
+	case rollout.StepAwaitMissingPod:
 		step.Pod = "" // this step does not record the index of a pod
 		step.State = "waiting for a missing pod, because another tool has lowered the partition"
-		until = observed.Record.ReadyDeadline(*s, observed.Snapshot)
+		until = roll.ReadyDeadline(observed.Record, *s, observed.Snapshot)
 	default:
 		step.State, until = replacement(observed, *s)
 	}
@@ -51,9 +53,9 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 
 // replacement returns how far the replacement of a pod has come, and until when this state
 // may last.
-func replacement(observed roll.Observed, s roll.Step) (state string, until time.Time) {
+func replacement(observed roll.Observed, s rollout.Step) (state string, until time.Time) {
 	pod, name := observed.Pod(s.Index), observed.Set.PodName(s.Index)
-	deadline := observed.Record.ReadyDeadline(s, observed.Snapshot)
+	deadline := roll.ReadyDeadline(observed.Record, s, observed.Snapshot)
 	isOldPod := pod.UID == s.PodUID
 	switch {
 	case len(observed.Pods) == 0: // the command has not read the pods
@@ -67,7 +69,7 @@ func replacement(observed roll.Observed, s roll.Step) (state string, until time.
 }
 
 // WhyNotReady says what a deleted pod or its successor waits for. name is what the text calls the pod.
-func WhyNotReady(name string, pod guard.Pod) string {
+func WhyNotReady(name string, pod snapshot.Pod) string {
 	switch {
 	case !pod.Exists:
 		return "waiting until Kubernetes creates the new " + name
@@ -79,12 +81,12 @@ func WhyNotReady(name string, pod guard.Pod) string {
 
 // afterReady describes a new pod that is Ready. Before the next step, all members must
 // become healthy, and the cool-down must end.
-func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string, until time.Time) {
+func afterReady(observed roll.Observed, pod snapshot.Pod, index int) (state string, until time.Time) {
 	if observed.Probed {
 		if m := observed.Member(index); anyAnswers(observed) && (!m.Reached || m.Leader == 0) {
 			return "waiting until the new " + observed.Set.PodName(index) + " has joined", pod.UpSince().Add(observed.Limits.HealthTimeout)
 		}
-		health := guard.Judge(observed.Snapshot, guard.HealthOnly).For(guard.ForHealth)
+		health := guard.Judge(observed.Snapshot, snapshot.HealthOnly).For(guard.ForHealth)
 		if failed := health.Objections(); len(failed) > 0 {
 			return fmt.Sprintf("waiting until all members are healthy: %s: %s", failed[0].Gate, failed[0].Measured), pod.UpSince().Add(observed.Limits.HealthTimeout)
 		}
@@ -94,7 +96,7 @@ func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string,
 	if left > 0 {
 		return CoolingDown + " of " + observed.Set.PodName(index), observed.Now.Add(left)
 	}
-	if probation := guard.JudgeGate(guard.ReadyLongEnough, observed.Snapshot, guard.HealthOnly); probation.Blocks() {
+	if probation := guard.JudgeGate(guard.ReadyLongEnough, observed.Snapshot, snapshot.HealthOnly); probation.Blocks() {
 		return "waiting: " + probation.Measured, observed.Now
 	}
 	return observed.Set.PodName(index) + " is updated, and the next step begins", observed.Now
@@ -102,9 +104,9 @@ func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string,
 
 // jobStatus is the Job of a rehearsal or a hook that runs, or that has failed.
 type jobStatus struct {
-	Name string       `json:"name"`
-	Kind roll.JobKind `json:"kind"`
-	For  string       `json:"for"` // for people
+	Name string          `json:"name"`
+	Kind rollout.JobKind `json:"kind"`
+	For  string          `json:"for"` // for people
 }
 
 func (s *Status) addJobs(observed roll.Observed) {

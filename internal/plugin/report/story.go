@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -20,7 +21,7 @@ type Happening struct {
 	At   time.Time
 	Text string
 	// Stop is set if the line is about the beginning of one. Its message may be outdated, so it is not in Text.
-	Stop *roll.Stop
+	Stop *rollout.Stop
 
 	// id stays the same while later states of the rollout word the line differently.
 	id string
@@ -28,8 +29,8 @@ type Happening struct {
 
 // Story is one rollout.
 type Story struct {
-	roll.Summary
-	set guard.Set
+	rollout.Summary
+	set snapshot.Set
 	// restarts is how many pods the rollout replaces in all; 0 if that is unknown.
 	restarts int
 	// watches is the cool-down of a running rollout; 0 if it is unknown.
@@ -37,7 +38,7 @@ type Story struct {
 }
 
 // StoryOf is the story of a rollout in the history, or of the running one.
-func StoryOf(r roll.Summary, o roll.Observed) Story {
+func StoryOf(r rollout.Summary, o roll.Observed) Story {
 	s := Story{Summary: r, set: o.Set}
 	switch {
 	case r.Superseded:
@@ -88,7 +89,7 @@ func (s Story) elections() (list []Happening) {
 
 // timeOf keeps a move before the restart for which it was made. The function takes the whole seconds of a time from the
 // API server, and adds how long its own request has run. So within one second, a later step can have the earlier time.
-func (s Story) timeOf(e roll.Election) time.Time {
+func (s Story) timeOf(e rollout.Election) time.Time {
 	if restart := s.Pods[e.From].Began; e.Planned && restart.Unix() == e.At.Unix() {
 		return restart
 	}
@@ -138,19 +139,19 @@ func (s Story) stops() (stops, continuations []Happening) {
 	return stops, continuations
 }
 
-var waitWords = map[roll.Reason]string{
-	roll.ReasonPaused:           "paused",
-	roll.ReasonNotApproved:      "waiting for approval",
-	roll.ReasonWaitingForWindow: "waiting for a window",
-	roll.ReasonLastMemberHeld:   "holding the last member",
+var waitWords = map[rollout.Reason]string{
+	rollout.ReasonPaused:           "paused",
+	rollout.ReasonNotApproved:      "waiting for approval",
+	rollout.ReasonWaitingForWindow: "waiting for a window",
+	rollout.ReasonLastMemberHeld:   "holding the last member",
 }
 
 // stopWords names the reason of a fault, under which explain and the runbooks list it.
-func stopWords(phase roll.Phase, reason roll.Reason) string {
+func stopWords(phase rollout.Phase, reason rollout.Reason) string {
 	switch phase {
-	case roll.PhaseHalted:
+	case rollout.PhaseHalted:
 		return "halted (" + string(reason) + ")"
-	case roll.PhaseBlocked:
+	case rollout.PhaseBlocked:
 		return "blocked (" + string(reason) + ")"
 	}
 	return cmp.Or(waitWords[reason], "waiting for its turn")

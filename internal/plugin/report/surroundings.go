@@ -17,6 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -42,7 +43,7 @@ func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate,
 	const forPeers = "peer-trusted-ca-file"
 	for _, flag := range []string{"trusted-ca-file", forPeers} {
 		cas, source := read(flag)
-		if issued := credentials.IssuedSince(cas, started, now); !issued.IsZero() {
+		if issued := certificates.IssuedSince(cas, started, now); !issued.IsZero() {
 			signs.NewCA = diagnosis.NewCA{Source: source.String(), Issued: issued, IsForPeers: flag == forPeers}
 		}
 	}
@@ -51,7 +52,7 @@ func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate,
 	if source.Name == "" {
 		chain, _ = read("peer-cert-file")
 	}
-	err := credentials.VerifyChain(chain, credentials.PoolOf(cas), now, x509.ExtKeyUsageClientAuth)
+	err := certificates.VerifyChain(chain, certificates.PoolOf(cas), now, x509.ExtKeyUsageClientAuth)
 	signs.HasValidPeerCertificate = err == nil
 	if err != nil && len(chain) > 0 && signs.NewCA.IsForPeers {
 		signs.NewCA.Refusal = safetext.Verification(err, now)

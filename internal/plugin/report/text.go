@@ -9,16 +9,16 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
-var PhaseColours = map[roll.Phase]terminal.Colour{
-	roll.PhaseConverged: terminal.Good, roll.PhaseRolling: terminal.Busy, roll.PhaseBlocked: terminal.Warning, roll.PhaseHalted: terminal.Bad, roll.PhasePaused: terminal.Warning,
-	roll.PhasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
+var PhaseColours = map[rollout.Phase]terminal.Colour{
+	rollout.PhaseConverged: terminal.Good, rollout.PhaseRolling: terminal.Busy, rollout.PhaseBlocked: terminal.Warning, rollout.PhaseHalted: terminal.Bad, rollout.PhasePaused: terminal.Warning,
+	rollout.PhasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
 }
 
 // Lines shows the StatefulSet with its members. Beside a problem, it leaves out what only follows from that, unless wide.
@@ -39,7 +39,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	p.Etcd = ""
 	for i, a := range p.Advice {
 		if s.Flags.Command(a.Command) == s.Command("status") {
-			p.Advice[i] = guard.Say(a.Text)
+			p.Advice[i] = advice.Say(a.Text)
 		}
 	}
 	// The runbook of a halt begins with this diagnosis, and the screen should fit a small terminal.
@@ -70,7 +70,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	add("checked", s.checked)
 	add("not rehearsed", terminal.OneLine(strings.Join(s.NotChecked, "; ")))
 	// Whoever sees a rollout stand still may delete a pod to help it. One that goes well tempts nobody.
-	if goesWell := s.Phase == roll.PhaseRolling && p.What == ""; wide || !goesWell {
+	if goesWell := s.Phase == rollout.PhaseRolling && p.What == ""; wide || !goesWell {
 		add("a deleted pod gets", s.DeletedPodGets)
 	}
 	if s.Lock == "open" && s.Step == nil && s.Phase != phaseUnmanaged { // otherwise the step says why
@@ -92,14 +92,14 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 func (s Status) activity(p plugin.Problem) string {
 	text := strings.Join(p.Evidence, "; ")
 	switch {
-	case text == "", s.Reason == "", s.Reason == roll.ReasonPaused, s.hasNothingToRoll(), s.isInStep():
+	case text == "", s.Reason == "", s.Reason == rollout.ReasonPaused, s.hasNothingToRoll(), s.isInStep():
 		return text
 	}
 	return text + " (" + string(s.Reason) + ")"
 }
 
 // betweenRestarts are the waits of a healthy rollout outside a step.
-var betweenRestarts = []roll.Reason{roll.ReasonReconnecting, roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCoolingDown}
+var betweenRestarts = []rollout.Reason{rollout.ReasonReconnecting, rollout.ReasonRehearsing, rollout.ReasonRunningHook, rollout.ReasonCoolingDown}
 
 // whyNoAction is for the states that look like a fault or a standstill, and are none. It is "" once a step is overdue.
 func (s Status) whyNoAction() string {
@@ -113,9 +113,9 @@ func (s Status) whyNoAction() string {
 	case len(s.Down) > 0, len(s.Witnesses) > 0:
 	case onlyEvicts(s.observed) && !s.evictionIsOverdue():
 		return "this is no rollout, and no member is down"
-	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
+	case s.Phase == rollout.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
 		return "this is a normal part of a rollout"
-	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == roll.ReasonWaitingForWindow:
+	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == rollout.ReasonWaitingForWindow:
 		return "the rollout continues by itself"
 	}
 	return ""
@@ -130,7 +130,7 @@ func (s Status) noteLines(style terminal.Style, p plugin.Problem) (lines []strin
 	for _, text := range s.Notes {
 		note := s.partsOf(text)
 		if slices.Contains(shown, note.Command) {
-			note = guard.Say(note.Text)
+			note = advice.Say(note.Text)
 		}
 		for _, line := range plugin.AdviceLines(style, "  note: ", "    ", note) {
 			lines = append(lines, style.Paint(terminal.Faint, line))
@@ -139,7 +139,7 @@ func (s Status) noteLines(style terminal.Style, p plugin.Problem) (lines []strin
 	return lines
 }
 
-func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseRolling }
+func (s Status) isInStep() bool { return s.Step != nil && s.Phase == rollout.PhaseRolling }
 
 func (s Status) title(style terminal.Style) string {
 	phase := s.phaseText()

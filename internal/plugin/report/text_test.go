@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestNewMeasurementsKeepTheWayOut(t *testing.T) {
@@ -16,10 +16,10 @@ func TestNewMeasurementsKeepTheWayOut(t *testing.T) {
     The rollout then continues by itself.`
 	for version, purpose := range map[string]string{"this": "if it hangs, run", "an earlier": ""} {
 		s := Status{
-			Namespace: "db", Name: "etcd", Phase: roll.PhaseBlocked, Reason: roll.ReasonGatesFailed, Health: Health{allUp, "writes work"},
+			Namespace: "db", Name: "etcd", Phase: rollout.PhaseBlocked, Reason: rollout.ReasonGatesFailed, Health: Health{allUp, "writes work"},
 			open: []findings.Finding{{Gate: "AllReady", Key: "AllReady", What: "2 of 3 (needed: 3)"}}, findingsLead: true,
 		}
-		s.offer = s.Rejudge(roll.Status{Message: old}, roll.Record{Purpose: purpose, Command: "kubectl etcdroll disarm etcd -n db"})
+		s.offer = s.Rejudge(rollout.Status{Message: old}, rollout.Record{Purpose: purpose, Command: "kubectl etcdroll disarm etcd -n db"})
 		if got := s.Problem().Error(); got != want {
 			t.Errorf("with the record of %s version:\n%s", version, got)
 		}

@@ -6,10 +6,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -24,15 +24,15 @@ func (s *Status) addWhoManages() {
 	const notManaged = "etcdroll does not manage this StatefulSet"
 	switch {
 	case !s.runsEtcd:
-		s.addNote(guard.Say(notManaged + ", and finds no etcd in its template."))
+		s.addNote(advice.Say(notManaged + ", and finds no etcd in its template."))
 	case s.operator != "":
-		s.addNote(guard.Say(notManaged + ". An operator does (" + s.operator + ")."))
+		s.addNote(advice.Say(notManaged + ". An operator does (" + s.operator + ")."))
 	case s.Healthy && s.Cause == "":
-		s.addNote(guard.Say(notManaged+".").Run("If you want it to guard the rollouts", s.Command("adopt")))
+		s.addNote(advice.Say(notManaged+".").Run("If you want it to guard the rollouts", s.Command("adopt")))
 	case s.Cause != "" && s.Lock == "open":
-		s.addNote(guard.Say(notManaged + ", so Kubernetes may restart healthy members as soon as the template changes."))
+		s.addNote(advice.Say(notManaged + ", so Kubernetes may restart healthy members as soon as the template changes."))
 	default:
-		s.addNote(guard.Say(notManaged + ", so it restarts and repairs nothing by itself."))
+		s.addNote(advice.Say(notManaged + ", so it restarts and repairs nothing by itself."))
 	}
 }
 
@@ -59,7 +59,7 @@ func (found faults) leaveToOperator(set *appsv1.StatefulSet) {
 // StatefulSet, the gates do that.
 func (s *Status) addStopHazard(c diagnosis.Cluster) {
 	if hazard := c.StopHazard(); hazard != "" && !c.Set.Managed {
-		s.addNote(guard.Say("save a snapshot before you restart a pod or change the template, which can cost members: " + hazard + "."))
+		s.addNote(advice.Say("save a snapshot before you restart a pod or change the template, which can cost members: " + hazard + "."))
 	}
 }
 

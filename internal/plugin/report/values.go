@@ -5,15 +5,18 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -22,29 +25,29 @@ import (
 // These phases are never in the annotations. The plugin shows them, or Pending, if the annotations say
 // nothing about the present template.
 const (
-	phaseUnmanaged roll.Phase = "Unmanaged"
-	phaseNew       roll.Phase = "New" // managed, and roll-fn has not written a phase yet
-	phaseDeleting  roll.Phase = "Deleting"
+	phaseUnmanaged rollout.Phase = "Unmanaged"
+	phaseNew       rollout.Phase = "New" // managed, and roll-fn has not written a phase yet
+	phaseDeleting  rollout.Phase = "Deleting"
 )
 
 // Status is what the commands show of a StatefulSet. Unknown values are left out.
 type Status struct {
-	Namespace string     `json:"namespace"`
-	Name      string     `json:"name"`
-	Phase     roll.Phase `json:"phase"`
-	Paused    bool       `json:"paused,omitempty"`
+	Namespace string        `json:"namespace"`
+	Name      string        `json:"name"`
+	Phase     rollout.Phase `json:"phase"`
+	Paused    bool          `json:"paused,omitempty"`
 	// Unauthenticated means that everyone who can reach roll-fn may send it events.
-	Unauthenticated bool        `json:"unauthenticated,omitempty"`
-	Converged       bool        `json:"converged"`
-	Reason          roll.Reason `json:"reason,omitempty"`
-	Message         string      `json:"message,omitempty"`
-	Remedy          string      `json:"remedy,omitempty"`
-	HaltID          string      `json:"haltID,omitempty"`
-	Refused         bool        `json:"refused,omitempty"`     // waiting cannot end the block
-	CauseGone       bool        `json:"causeGone,omitempty"`   // of the halt, so only the resume is missing
-	AutoResumes     bool        `json:"autoResumes,omitempty"` // the halt ends by itself when all gates pass
-	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
-	WaitsUntil      time.Time   `json:"waitsUntil,omitzero"`   // the opening of a window, or the end of the last member's hold
+	Unauthenticated bool           `json:"unauthenticated,omitempty"`
+	Converged       bool           `json:"converged"`
+	Reason          rollout.Reason `json:"reason,omitempty"`
+	Message         string         `json:"message,omitempty"`
+	Remedy          string         `json:"remedy,omitempty"`
+	HaltID          string         `json:"haltID,omitempty"`
+	Refused         bool           `json:"refused,omitempty"`     // waiting cannot end the block
+	CauseGone       bool           `json:"causeGone,omitempty"`   // of the halt, so only the resume is missing
+	AutoResumes     bool           `json:"autoResumes,omitempty"` // the halt ends by itself when all gates pass
+	WaitsFor        string         `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
+	WaitsUntil      time.Time      `json:"waitsUntil,omitzero"`   // the opening of a window, or the end of the last member's hold
 
 	Accepted *Accepted `json:"accepted,omitempty"`
 	Doubt    string    `json:"-"` // why Accepted is nil, although the function has let the template pass
@@ -100,9 +103,9 @@ type Status struct {
 
 	// These are the parts of Cause, Remedy and Notes, from which the text is made.
 	cause     cause
-	remedy    guard.Advice
-	revert    guard.Advice
-	noteParts map[string]guard.Advice
+	remedy    advice.Advice
+	revert    advice.Advice
+	noteParts map[string]advice.Advice
 
 	// open are the Findings that stop the rollout now. If findingsLead, they say it better than the function's message.
 	open         []findings.Finding
@@ -155,12 +158,12 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		Phase: phaseOf(observed), Paused: observed.Paused, Converged: IsConverged(observed),
 		Replicas: observed.Set.Replicas, Partition: observed.Set.Partition, Lock: "locked",
 		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
-		Sequence: observed.Record.Seq, Notes: notes, noteParts: map[string]guard.Advice{},
+		Sequence: observed.Record.Seq, Notes: notes, noteParts: map[string]advice.Advice{},
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
 		set: set, observed: observed, now: observed.Now, Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
 	}
 	switch {
-	case observed.Set.Strategy != guard.RollingUpdate:
+	case observed.Set.Strategy != snapshot.RollingUpdate:
 		s.Lock = "none"
 	case observed.Set.Unlocked():
 		s.Lock = "open"
@@ -233,7 +236,7 @@ func isUnchanged(observed roll.Observed) bool {
 func (s Status) HookBlocks() bool {
 	job, isResumed := s.observed.Record.Jobs.Current, s.observed.ResumeToken != ""
 	isAnswered := isResumed || job == nil || job.Over || !s.recordIsCurrent()
-	return s.Phase == roll.PhaseBlocked && s.Reason == roll.ReasonHookFailed && !isAnswered
+	return s.Phase == rollout.PhaseBlocked && s.Reason == rollout.ReasonHookFailed && !isAnswered
 }
 
 func IsConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }
@@ -244,11 +247,11 @@ func IsHalted(observed roll.Observed) bool { return observed.Halted() && observe
 
 // IsHeld reports whether the rollout waits for that of another StatefulSet.
 func IsHeld(observed roll.Observed) bool {
-	return observed.Held() && observed.Status.Phase == roll.PhasePending
+	return observed.Held() && observed.Status.Phase == rollout.PhasePending
 }
 
 // phaseOf returns the phase in the annotation, unless it is out of date.
-func phaseOf(observed roll.Observed) roll.Phase {
+func phaseOf(observed roll.Observed) rollout.Phase {
 	phase := observed.Status.Phase
 	switch {
 	case observed.Set.Deleting:
@@ -256,16 +259,16 @@ func phaseOf(observed roll.Observed) roll.Phase {
 	case !observed.Set.Managed:
 		return phaseUnmanaged
 	case IsHalted(observed):
-		return roll.PhaseHalted
+		return rollout.PhaseHalted
 	case phase == "":
 		return phaseNew
-	case phase == roll.PhaseConverged && !IsConverged(observed),
-		phase == roll.PhaseHalted: // but a new template has ended the halt
-		return roll.PhasePending
-	case observed.Paused && phase != roll.PhaseConverged:
-		return roll.PhasePaused
-	case phase == roll.PhaseBlocked && refusesAnotherTemplate(observed):
-		return roll.PhasePending
+	case phase == rollout.PhaseConverged && !IsConverged(observed),
+		phase == rollout.PhaseHalted: // but a new template has ended the halt
+		return rollout.PhasePending
+	case observed.Paused && phase != rollout.PhaseConverged:
+		return rollout.PhasePaused
+	case phase == rollout.PhaseBlocked && refusesAnotherTemplate(observed):
+		return rollout.PhasePending
 	default:
 		return phase
 	}
@@ -280,14 +283,14 @@ func refusesAnotherTemplate(observed roll.Observed) bool {
 // addReason adds why the StatefulSet is in its phase, and what to do about it. If etcdroll has not acted on a
 // new template yet, the reason in the annotations is about the old one, so it is not shown.
 func (s *Status) addReason(observed roll.Observed) {
-	if s.Phase == roll.PhaseHalted {
+	if s.Phase == rollout.PhaseHalted {
 		observed.Probed = anyAnswers(observed) // otherwise rely on what the function has found
 		s.HaltID, s.CauseGone = observed.Status.HaltID, observed.CauseGone()
 		s.AutoResumes = s.CauseGone && observed.Record.Recovery.AutoResume
 	}
 	switch s.Phase {
 	case phaseUnmanaged, phaseDeleting: // etcdroll does nothing, so there is no reason
-	case roll.PhasePending:
+	case rollout.PhasePending:
 		if IsHeld(observed) {
 			s.Reason, s.showsMessage, s.WaitsFor = observed.Status.Reason, true, observed.Record.Hold.WaitsFor
 			s.setRemedy(observed.Advice(s.Reason))
@@ -302,21 +305,21 @@ func (s *Status) addReason(observed roll.Observed) {
 		s.Message, s.awaitsEtcdroll = "etcdroll waits until all members are healthy and the cool-down is over", true
 	default:
 		s.Reason, s.showsMessage = observed.Status.Reason, true
-		if s.Phase == roll.PhasePaused && refusesAnotherTemplate(observed) {
+		if s.Phase == rollout.PhasePaused && refusesAnotherTemplate(observed) {
 			s.Message, s.showsMessage = "the StatefulSet has changed, and etcdroll has not judged it yet", false
 		}
-		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == roll.ReasonNotApproved {
+		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == rollout.ReasonNotApproved {
 			s.setRemedy(observed.Advice(s.Reason))
 		}
 	}
 	if s.awaitsEtcdroll {
-		s.setRemedy(guard.Say("Wait.").Run("If this takes minutes", s.Flags.DoctorCommand(s.Namespace)))
+		s.setRemedy(advice.Say("Wait.").Run("If this takes minutes", s.Flags.DoctorCommand(s.Namespace)))
 	}
 	if observed.SkipsWindows() && !s.Converged {
-		s.Notes = append(s.Notes, "a person has let this revision pass its windows, with the annotation "+events.AnnotationWindowWaived)
+		s.Notes = append(s.Notes, "a person has let this revision pass its windows, with the annotation "+keys.AnnotationWindowWaived)
 	}
-	if observed.Paused && s.Reason != roll.ReasonPaused {
-		s.addNote(guard.Say("the StatefulSet is paused, so the rollout restarts no further member.").Run("To continue", s.Command("resume")))
+	if observed.Paused && s.Reason != rollout.ReasonPaused {
+		s.addNote(advice.Say("the StatefulSet is paused, so the rollout restarts no further member.").Run("To continue", s.Command("resume")))
 	}
 }
 
@@ -342,7 +345,7 @@ func (s *Status) countPods(observed roll.Observed) {
 // do not pass. If the members were not asked, it only adds the names of the gates that roll-fn has found.
 func (s *Status) addPrediction(observed roll.Observed) {
 	if !observed.Probed {
-		if s.Phase == roll.PhaseBlocked || s.objects {
+		if s.Phase == rollout.PhaseBlocked || s.objects {
 			s.Gates = lookup.Map(observed.Record.BlockedBy, func(name string) failedGate { return failedGate{Name: name} })
 		}
 		return
@@ -352,7 +355,7 @@ func (s *Status) addPrediction(observed roll.Observed) {
 	if movesKnown && len(prediction.Order) > 0 {
 		s.MovesToCome = &prediction.Moves
 	}
-	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted || s.objects {
+	if s.Phase == rollout.PhaseBlocked || s.Phase == rollout.PhaseHalted || s.objects {
 		for _, f := range prediction.Verdict.Objections() { // programs also get the gates that follow from another
 			if f.BecauseUnreachable {
 				continue

@@ -7,6 +7,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -17,10 +19,10 @@ func (s *Status) addVerdict(o roll.Observed) {
 	if r.Target != o.Set.UpdateRevision {
 		return
 	}
-	objectsUnderPause := s.Phase == roll.PhasePaused && (len(r.BlockedBy) > 0 || r.Refused != "")
-	s.objects = s.Phase == roll.PhaseBlocked || objectsUnderPause
+	objectsUnderPause := s.Phase == rollout.PhasePaused && (len(r.BlockedBy) > 0 || r.Refused != "")
+	s.objects = s.Phase == rollout.PhaseBlocked || objectsUnderPause
 	s.Refused = s.objects && o.Set.StatusCurrent() && o.RecordUnfinished() && r.Refused == o.OverrideDigest && r.Refused != ""
-	if s.objects || s.Phase != roll.PhasePending && s.Phase != roll.PhasePaused {
+	if s.objects || s.Phase != rollout.PhasePending && s.Phase != rollout.PhasePaused {
 		return
 	}
 	switch a := o.Acceptance(); {
@@ -41,23 +43,23 @@ func (s *Status) addFindings(o roll.Observed, forecast roll.Forecast) {
 	}
 	s.open = lookup.Where(s.Findings, func(f findings.Finding) bool {
 		// Without the settings, the gates have judged by their defaults.
-		isGuess := s.Reason == roll.ReasonConfigInvalid && !f.Final
+		isGuess := s.Reason == rollout.ReasonConfigInvalid && !f.Final
 		isReported := f.Gate == "" || slices.Contains(o.Record.BlockedBy, string(f.Gate))
 		return isReported || !isGuess && (anyAnswers(o) || f.IsLasting())
 	})
 	missesOne := slices.ContainsFunc(o.Record.Findings, func(key string) bool {
 		return !slices.ContainsFunc(s.Findings, func(f findings.Finding) bool { return f.Key == key })
 	})
-	isAboutGates := s.Reason == roll.ReasonGatesFailed || s.Phase == roll.PhasePaused || problem != nil && len(s.open) > 1
+	isAboutGates := s.Reason == rollout.ReasonGatesFailed || s.Phase == rollout.PhasePaused || problem != nil && len(s.open) > 1
 	s.findingsLead = isAboutGates && len(s.open) > 0 && !missesOne
 }
 
 // reportedProblem is the whole message of the function, or its end if the gates have findings too.
-func (s Status) reportedProblem() *roll.ConfigProblem {
-	for _, reason := range []roll.Reason{roll.ReasonConfigInvalid, roll.ReasonCredentialsInvalid, roll.ReasonForeignSecret} {
+func (s Status) reportedProblem() *rollout.ConfigProblem {
+	for _, reason := range []rollout.Reason{rollout.ReasonConfigInvalid, rollout.ReasonCredentialsInvalid, rollout.ReasonForeignSecret} {
 		_, end, isCut := strings.Cut(s.offer.Message, "; "+string(reason)+": ")
 		if s.Reason == reason || isCut && slices.Contains(s.observed.Record.Findings, string(reason)) {
-			return &roll.ConfigProblem{Reason: reason, Message: cmp.Or(end, s.offer.Message)}
+			return &rollout.ConfigProblem{Reason: reason, Message: cmp.Or(end, s.offer.Message)}
 		}
 	}
 	return nil
@@ -81,18 +83,18 @@ func (s *Status) addAccepted(o roll.Observed) {
 }
 
 // stillWaits is false if the window has opened or a person has answered, and the function has not reacted yet.
-func stillWaits(o roll.Observed, reason roll.Reason) bool {
+func stillWaits(o roll.Observed, reason rollout.Reason) bool {
 	switch reason {
-	case roll.ReasonWaitingForWindow, roll.ReasonLastMemberHeld:
+	case rollout.ReasonWaitingForWindow, rollout.ReasonLastMemberHeld:
 		return o.Scheduled()
-	case roll.ReasonNotApproved:
+	case rollout.ReasonNotApproved:
 		return o.Approved != o.Set.UpdateRevision
 	}
 	return o.Held()
 }
 
 // mayRestOnPermissions are the findings that this command can have only because its user may read less than the function.
-var mayRestOnPermissions = []guard.Code{guard.CodePeerCertificateUnknown, guard.CodeValueUnknown}
+var mayRestOnPermissions = []snapshot.Code{snapshot.CodePeerCertificateUnknown, snapshot.CodeValueUnknown}
 
 // objectionToTemplate is what this command finds now. A ConfigMap, a Service or an override may have changed since the
 // function has judged, and that does not wake it.

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 const (
@@ -56,7 +56,7 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 		case live.Answer = <-answers:
 		case <-watch.Changed:
 			if sets, listed := watch.List(); len(sets) == 1 {
-				if sets[0].Annotations[events.AnnotationRollout] != live.Set.Annotations[events.AnnotationRollout] {
+				if sets[0].Annotations[keys.AnnotationRollout] != live.Set.Annotations[keys.AnnotationRollout] {
 					live.obstacle = nil // etcdroll has acted
 				}
 				live.Set = sets[0]

@@ -11,11 +11,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -45,7 +45,7 @@ func (s *Status) addWitnesses(list []diagnosis.Witnesses) {
 		list = slices.Concat(list[first:first+1], list[:first], list[first+1:])
 	}
 	for _, w := range list {
-		advice := guard.Advice{Command: w.Command}.For(guard.Subject{Set: s.observed.Set, Pod: w.Pod})
+		advice := advice.Advice{Command: w.Command}.For(advice.Subject{Set: s.observed.Set, Pod: w.Pod})
 		w.Command = s.Flags.Command(advice.Command)
 		s.Witnesses = append(s.Witnesses, w)
 	}

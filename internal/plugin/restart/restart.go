@@ -14,13 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -36,7 +37,7 @@ You need RBAC permission to create pods/eviction.
 
 Exit codes: 0 restarted, 1 error.`,
 		Example: "  kubectl etcdroll restart etcd etcd-2 -n prod",
-		Args:    plugin.NameFirst, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.NameFirst, ValidArgsFunction: c.CompleteStatefulSet(keys.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return restart(command.Context(), c, args[0], args[1:])
 		},
@@ -62,7 +63,7 @@ func restart(ctx context.Context, c *plugin.CLI, name string, pods []string) err
 			return fmt.Errorf("%s is no pod of %s/%s. Its pods are %s", pod, s.Namespace, name, strings.Join(all, ", "))
 		}
 	}
-	if events.IsPaused(set.Annotations) {
+	if keys.IsPaused(set.Annotations) {
 		c.Printf("note: %s/%s is paused. That holds back rollouts only, so this command restarts members all the same.", s.Namespace, name)
 	}
 	for _, pod := range pods {
@@ -99,7 +100,7 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		switch current, err := pods.Get(ctx, name, metav1.GetOptions{}); {
 		case apierrors.IsNotFound(err):
-			say(report.WhyNotReady("pod", guard.Pod{}))
+			say(report.WhyNotReady("pod", snapshot.Pod{}))
 		case plugin.IsPermanent(err):
 			return false, plugin.WithRemedy("get pod "+name, err)
 		case err != nil:
@@ -121,13 +122,13 @@ func requireEvictionWebhook(ctx context.Context, c *plugin.Cluster, pod *corev1.
 		return plugin.WithRemedy("evict pod "+pod.Name, err)
 	}
 	return refuse(c, pod, "etcdroll does not review evictions here",
-		guard.Say("Its installation needs the chart value evictions=true, or the component evictions.").
+		advice.Say("Its installation needs the chart value evictions=true, or the component evictions.").
 			Run("If it has this", "kubectl etcdroll doctor -n "+pod.Namespace))
 }
 
-func refuse(c *plugin.Cluster, pod *corev1.Pod, why string, advice guard.Advice) error {
+func refuse(c *plugin.Cluster, pod *corev1.Pod, why string, advised advice.Advice) error {
 	return plugin.Problem{
-		What: pod.Namespace + "/" + pod.Name + " is not restarted", Evidence: []string{why}, Advice: []guard.Advice{advice}, Flags: c.Flags,
+		What: pod.Namespace + "/" + pod.Name + " is not restarted", Evidence: []string{why}, Advice: []advice.Advice{advised}, Flags: c.Flags,
 	}.Fail(plugin.ExitError)
 }
 
@@ -139,8 +140,8 @@ func requireSoundClaim(ctx context.Context, c *plugin.Cluster, set *appsv1.State
 	if ruling.Answer == deletion.Safe {
 		return nil
 	}
-	advice := guard.Say("").Run("For the way out", "kubectl etcdroll status NAME")
-	return refuse(c, pod, ruling.Why, advice.For(guard.Subject{Set: observed.Set}))
+	advised := advice.Say("").Run("For the way out", "kubectl etcdroll status NAME")
+	return refuse(c, pod, ruling.Why, advised.For(advice.Subject{Set: observed.Set}))
 }
 
 // evictOnceAllowed asks the API server again and again to evict the pod, until neither etcdroll

@@ -9,10 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -76,10 +77,10 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	if err != nil {
 		return err
 	}
-	if token, _ := changes[events.AnnotationResume].(string); doubt != "" && !asked.now {
+	if token, _ := changes[keys.AnnotationResume].(string); doubt != "" && !asked.now {
 		// The end of a halt or of a mismatch ends the doubt too. A retry takes any value.
 		if token == "" || token != s.HaltID && token != s.Observed().MismatchToken() {
-			changes[events.AnnotationResume] = doubt
+			changes[keys.AnnotationResume] = doubt
 		}
 		lines = append(lines, forgetsDoubt(set))
 	}
@@ -101,33 +102,33 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 		return nil, nil, fmt.Errorf("--halt-id=%s: the present halt of %s has the id %s. To see the reason, run: %s", haltID, name, s.HaltID, s.Command("status"))
 	}
 	if s.HaltID != "" {
-		changes[events.AnnotationResume] = s.HaltID
+		changes[keys.AnnotationResume] = s.HaltID
 		lines = append(lines, fmt.Sprintf("%s is no longer halted (%s)", name, s.Reason))
 		if s.Reason.NeedsNewTemplate() && !s.CauseGone {
 			lines = append(lines, "The template has not changed since the pod did not start. If the template is the cause, correct it.")
 		}
 	}
 	if s.Paused {
-		changes[events.AnnotationPaused] = nil // removes the annotation
+		changes[keys.AnnotationPaused] = nil // removes the annotation
 		lines = append(lines, name+" is no longer paused")
 	}
 	switch {
 	case asked.now && !o.Set.StatusCurrent():
 		return nil, nil, fmt.Errorf("--now: the template of %s has just changed. Check it, and run this command again", name)
 	case asked.now && !s.Converged:
-		changes[events.AnnotationWindowWaived] = s.UpdateRevision
+		changes[keys.AnnotationWindowWaived] = s.UpdateRevision
 		lines = append(lines, fmt.Sprintf("%s waits for no window with revision %s. The next template will wait again", name, s.UpdateRevision))
 	case len(changes) > 0:
 	case asked.now:
 		return nil, nil, fmt.Errorf("--now: all pods of %s run the latest template, so nothing waits for a window. Apply the new template first", name)
 	case o.MismatchToken() != "":
-		changes[events.AnnotationResume] = o.MismatchToken()
+		changes[keys.AnnotationResume] = o.MismatchToken()
 		pods := o.Record.Mismatch.Pods
 		lines = append(lines, fmt.Sprintf("%s: etcdroll forgets that %s and %s had different data. If it sees a difference again, it blocks again",
 			name, o.Set.PodName(pods[0]), o.Set.PodName(pods[1])))
 	case mayTryAgain(s):
 		// Any change of the StatefulSet causes an event. This value names no halt.
-		changes[events.AnnotationResume] = fmt.Sprint("settings-", o.Now.UnixMilli())
+		changes[keys.AnnotationResume] = fmt.Sprint("settings-", o.Now.UnixMilli())
 		lines = append(lines, fmt.Sprintf("%s stands still (%s). etcdroll reads its settings, and tries again", name, s.Reason))
 	default:
 		return nil, nil, nothingToResume(s)
@@ -137,13 +138,13 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 
 // mayTryAgain says that a resume may end the wait or the block, because etcdroll reads the settings or runs a Job again.
 func mayTryAgain(s report.Status) bool {
-	reasons := []roll.Reason{roll.ReasonWaitingForWindow, roll.ReasonLastMemberHeld, roll.ReasonRehearsalFailed, roll.ReasonHookFailed}
+	reasons := []rollout.Reason{rollout.ReasonWaitingForWindow, rollout.ReasonLastMemberHeld, rollout.ReasonRehearsalFailed, rollout.ReasonHookFailed}
 	return slices.Contains(reasons, s.Reason) || s.Observed().Record.BlockedWhile != ""
 }
 
 func nothingToResume(s report.Status) error {
 	name := s.Namespace + "/" + s.Name
-	if s.Reason == roll.ReasonNotApproved {
+	if s.Reason == rollout.ReasonNotApproved {
 		return fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
 	}
 	return fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s",
@@ -157,10 +158,10 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 		return "etcdroll checks the members again. This command could not check them: " + terminal.OneLine(err.Error())
 	}
 	o := observed.Observed
-	if token := o.MismatchToken(); changes[events.AnnotationResume] == token {
+	if token := o.MismatchToken(); changes[keys.AnnotationResume] == token {
 		o.ResumeToken = token
 	}
-	if revision, waives := changes[events.AnnotationWindowWaived].(string); waives {
+	if revision, waives := changes[keys.AnnotationWindowWaived].(string); waives {
 		o.WindowWaived = revision
 	}
 	prediction := roll.Predict(o)
@@ -174,14 +175,14 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 	case len(prediction.Order) == 0:
 		return "etcdroll waits until all members are healthy. All pods run the latest template already"
 	case o.NeedsApproval():
-		return "etcdroll waits until the annotation " + events.AnnotationApproved + " names revision " + o.Set.UpdateRevision
-	case o.Halted() && o.Status.Reason == roll.ReasonHookFailed:
+		return "etcdroll waits until the annotation " + keys.AnnotationApproved + " names revision " + o.Set.UpdateRevision
+	case o.Halted() && o.Status.Reason == rollout.ReasonHookFailed:
 		return "etcdroll runs the hook again, and halts again if it fails"
-	case o.Blocked() && o.Status.Reason == roll.ReasonHookFailed:
+	case o.Blocked() && o.Status.Reason == rollout.ReasonHookFailed:
 		return "etcdroll runs the hook again"
-	case o.AtStake().Refusal == roll.ReasonRehearsalFailed:
+	case o.AtStake().Refusal == rollout.ReasonRehearsalFailed:
 		return "etcdroll rehearses the template again. Its last rehearsal has failed, and no member restarts until one passes"
-	case prediction.Waits != "" && o.Status.Reason == roll.ReasonWaitingForWindow && isClosed:
+	case prediction.Waits != "" && o.Status.Reason == rollout.ReasonWaitingForWindow && isClosed:
 		return "etcdroll still waits for the window that opens " + roll.OpeningText(o.Schedule.Opens) +
 			". To roll this template out now, run: " + c.Flags.PluginCommand("resume", o.Set.Namespace, name) + " --now"
 	case prediction.Waits != "":

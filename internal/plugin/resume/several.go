@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // endPause resumes one StatefulSet of a selection. One person can pause many for one reason. But each halt and each
@@ -20,7 +20,7 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 	s := report.Of(cluster, set)
 	if s.Paused {
 		done := s.Namespace + "/" + name + " is no longer paused"
-		if err := s.GoOn(ctx, c, cluster, map[string]any{events.AnnotationPaused: nil}, done); err != nil {
+		if err := s.GoOn(ctx, c, cluster, map[string]any{keys.AnnotationPaused: nil}, done); err != nil {
 			return err
 		}
 	}
@@ -34,7 +34,7 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 		return stays("has had members with different data", "To compare them", s.Command("status"))
 	case s.Paused:
 		return nil
-	case s.Reason == roll.ReasonWaitingForWindow:
+	case s.Reason == rollout.ReasonWaitingForWindow:
 		return stays("waits for a window", "To roll it out now", resume+" --now")
 	case mayTryAgain(s):
 		return stays("stands still ("+string(s.Reason)+")", "To let etcdroll try again", resume)

@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // statusOptions are the argument and the flags of kubectl etcdroll status.
@@ -71,7 +71,7 @@ func (o statusOptions) run(ctx context.Context) error {
 }
 
 func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
-	list, err := c.StatefulSets(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+	list, err := c.StatefulSets(ctx, metav1.ListOptions{LabelSelector: keys.ManagedSelector})
 	if err != nil {
 		return err
 	}

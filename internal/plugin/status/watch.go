@@ -7,11 +7,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // watchOne shows the StatefulSet again after each change of it, its pods or its members.
@@ -30,7 +30,7 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 // watchAll shows the table of all managed StatefulSets again after each change of one of them,
 // and at least once a second.
 func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
-	watch := plugin.WatchSets(ctx, c, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+	watch := plugin.WatchSets(ctx, c, metav1.ListOptions{LabelSelector: keys.ManagedSelector})
 	printer := o.changePrinter()
 	redraw := time.Tick(report.RedrawEvery)
 	for {

@@ -11,13 +11,13 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/claims"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Deleted finds the claims with data that are being deleted, and says whether their volumes outlive them. The pods may
 // come in any order.
-func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) guard.Claims {
+func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) snapshot.Claims {
 	names := plugin.ReadSet(set)
 	byIndex := make([]*corev1.Pod, names.PodCount())
 	for i := range byIndex {
@@ -34,7 +34,7 @@ func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, po
 	return found
 }
 
-func readPolicies(ctx context.Context, c *plugin.Cluster, list []guard.DeletedClaim) {
+func readPolicies(ctx context.Context, c *plugin.Cluster, list []snapshot.DeletedClaim) {
 	for i, claim := range list {
 		if claim.Volume != "" {
 			volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, claim.Volume, metav1.GetOptions{})

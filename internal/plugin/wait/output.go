@@ -12,7 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func (w *waiter) subject() string { return w.cluster.Namespace + "/" + w.name }
@@ -55,7 +55,7 @@ func (w *waiter) remark(lines ...string) {
 }
 
 // followTemplate warns that a success will no longer be that of the change which the pipeline has applied.
-func (w *waiter) followTemplate(set guard.Set) {
+func (w *waiter) followTemplate(set snapshot.Set) {
 	latest := set.UpdateRevision
 	if !set.StatusCurrent() || latest == w.revision {
 		return

@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // The values of --for.
@@ -165,7 +165,7 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 	switch {
 	case s.Converged && !s.IsDegraded():
 		w.printConverged(s)
-	case s.Refused, s.HookBlocks(), s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
+	case s.Refused, s.HookBlocks(), s.Phase == rollout.PhaseHalted && !isResumed && !s.AutoResumes:
 		return true, s.Problem().Fail(plugin.ExitStop)
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
@@ -218,24 +218,24 @@ func (w *waiter) unfinished(what string) error {
 	if w.goal == forAccepted {
 		again += " --for=accepted"
 	}
-	patience := []guard.Advice{
-		guard.Say("").Run("To wait longer", again),
-		guard.Say("").Run("If nothing has happened for minutes", s.Command("plan")),
+	patience := []advice.Advice{
+		advice.Say("").Run("To wait longer", again),
+		advice.Say("").Run("If nothing has happened for minutes", s.Command("plan")),
 	}
 	switch {
 	case s.IsOutdated() && s.Cause == "" && p.What != "":
-		s.Phase = roll.PhasePending
+		s.Phase = rollout.PhasePending
 		p = plugin.Problem{Evidence: []string{"etcdroll has not reported on the latest change yet"}, Etcd: p.Etcd, Advice: patience}
 	case p.What != "":
 	case s.Doubt != "":
 		p.Evidence = []string{"the template had passed, but this command now finds " + terminal.OneLine(s.Doubt)}
-		p.Advice = []guard.Advice{guard.Say("").Run("For the remedy", s.Command("plan"))}
+		p.Advice = []advice.Advice{advice.Say("").Run("For the remedy", s.Command("plan"))}
 	case s.Accepted != nil:
-		p.Advice = append(p.Advice, guard.Say("The template has passed. If that is enough for a pipeline, add --for=accepted."))
-	case s.Phase == roll.PhaseRolling:
+		p.Advice = append(p.Advice, advice.Say("The template has passed. If that is enough for a pipeline, add --for=accepted."))
+	case s.Phase == rollout.PhaseRolling:
 		p.Code, p.Evidence, p.Advice = "", []string{s.Awaited()}, patience
 	case s.Reason == "":
-		p.Advice = append(p.Advice, guard.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
+		p.Advice = append(p.Advice, advice.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
 	}
 	p.What = fmt.Sprintf("%s: %s, %s", what, s.PhaseWord(), s.Progress())
 	// Among other StatefulSets, the latest lines of this one may be far above.

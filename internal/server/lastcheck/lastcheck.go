@@ -7,14 +7,15 @@ package lastcheck
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Reader reads the cluster again.
 type Reader struct {
 	// Pods returns the pods at these indexes, in the same order. One that cannot be read is the zero value.
-	Pods func(indexes []int) []guard.Pod
+	Pods func(indexes []int) []snapshot.Pod
 	// MayLead says that the leadership may have to move away from this member.
 	MayLead func(index int) bool
 }
@@ -31,15 +32,15 @@ func Passes(observed *roll.Observed, decision roll.Decision, read Reader) bool {
 	if !othersUp(observed, decision, read) {
 		return false
 	}
-	hasNoNode := observed.Pod(decision.Pod).Trouble == guard.Unschedulable
+	hasNoNode := observed.Pod(decision.Pod).Trouble == snapshot.Unschedulable
 	// A drain lets the leader go if the leadership does not move.
-	evictsLeader := decision.Step == roll.StepEvict && observed.LeaderIndex() == decision.Pod
+	evictsLeader := decision.Step == rollout.StepEvict && observed.LeaderIndex() == decision.Pod
 	return hasNoNode || evictsLeader || EvictsBlindly(decision) || !read.MayLead(decision.Pod)
 }
 
 // EvictsBlindly says that the decision allows an eviction, although the function can ask no member.
 func EvictsBlindly(d roll.Decision) bool {
-	return d.Step == roll.StepEvict && d.Write.Record.Blind != roll.Blindness{}
+	return d.Step == rollout.StepEvict && d.Write.Record.Blind != rollout.Blindness{}
 }
 
 // othersUp reads the pods and not their members, because the member of an evicted pod still answers during its grace period.

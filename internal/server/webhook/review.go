@@ -19,9 +19,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -47,7 +48,7 @@ type Reviewer struct {
 		Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool)
 	}
 	// ReadPod asks the API server for a pod of the StatefulSet. It may be nil only if Store is never late.
-	ReadPod func(ctx context.Context, set guard.Set, name string) (guard.Pod, error)
+	ReadPod func(ctx context.Context, set snapshot.Set, name string) (snapshot.Pod, error)
 
 	Sink interface {
 		Send(ctx context.Context, e event.Event, wantReply bool) (events.Response, error)
@@ -84,9 +85,9 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	s, observed := v.findSubject(r.Namespace, r.Name, eviction.DeleteOptions)
 	if isDryRun(r, eviction) {
 		if s != nil && observed.Pod(s.index).Owned && !observed.Pod(s.index).Missing() {
-			return allowWith(events.EvictionReviewed)
+			return allowWith(keys.EvictionReviewed)
 		}
-		return allowWith(events.EvictionNotGuarded)
+		return allowWith(keys.EvictionNotGuarded)
 	}
 	if s == nil {
 		return &admissionv1.AdmissionResponse{Allowed: true}
@@ -96,7 +97,7 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	}
 	// If the pod could not be read, the UID of the cache will do, because roll-fn permits nothing for a pod that is gone.
 	uid := cmp.Or(s.uid, observed.Pod(s.index).UID)
-	onlyReviewed := eviction.Annotations[events.AnnotationOnlyReviewed] == "true"
+	onlyReviewed := eviction.Annotations[keys.AnnotationOnlyReviewed] == "true"
 	result, why := v.waitWhilePodStays(ctx, *s, observed, events.Eviction{PodUID: uid, Request: string(r.UID), OnlyReviewed: onlyReviewed})
 	if answer := v.answerWithoutReview(ctx, s); answer != nil { // a rollout may have stopped the pod meanwhile
 		return answer
@@ -111,7 +112,7 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	v.Log.Info("eviction reviewed", "pod", r.Namespace+"/"+r.Name, "user", r.UserInfo.Username, "result", result, "why", why)
 	switch result {
 	case allowed:
-		return allowWith(events.EvictionReviewed)
+		return allowWith(keys.EvictionReviewed)
 	case Unreviewed:
 		return allowWith("nobody has reviewed this eviction, because etcdroll's function does not answer")
 	}

@@ -15,8 +15,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -25,9 +26,9 @@ type silentFunction struct{ storedRefusal string }
 
 func (f silentFunction) Observe(string, time.Time) (*appsv1.StatefulSet, roll.Observed, bool) {
 	set := &appsv1.StatefulSet{}
-	set.Annotations = map[string]string{events.AnnotationEvictionRefused: f.storedRefusal}
-	pods := []guard.Pod{{Exists: true, Owned: true, UID: "uid-0"}}
-	return set, roll.Observed{Snapshot: guard.Snapshot{Set: guard.Set{Namespace: "db", Name: "etcd", Replicas: 1}, Pods: pods}}, true
+	set.Annotations = map[string]string{keys.AnnotationEvictionRefused: f.storedRefusal}
+	pods := []snapshot.Pod{{Exists: true, Owned: true, UID: "uid-0"}}
+	return set, roll.Observed{Snapshot: snapshot.Snapshot{Set: snapshot.Set{Namespace: "db", Name: "etcd", Replicas: 1}, Pods: pods}}, true
 }
 
 func (silentFunction) Send(context.Context, event.Event, bool) (events.Response, error) {
@@ -62,7 +63,7 @@ func TestAnEvictionThatPassesDuringAnOutageDoesNotClaimAReview(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), Wait)
 		defer cancel()
 		got := v.Review(ctx, &admissionv1.AdmissionRequest{UID: "r", Namespace: "db", Name: "etcd-0"})
-		if !got.Allowed || len(got.Warnings) != 1 || slices.Contains(got.Warnings, events.EvictionReviewed) {
+		if !got.Allowed || len(got.Warnings) != 1 || slices.Contains(got.Warnings, keys.EvictionReviewed) {
 			t.Errorf("%+v", got)
 		}
 	})
@@ -134,8 +135,8 @@ func TestADryRunShowsThatTheWebhookAnswersAndWhetherItGuardsThePod(t *testing.T)
 		dryRun bool
 		want   []string
 	}{
-		{"etcd-0", true, []string{events.EvictionReviewed}},
-		{"unmanaged-0", true, []string{events.EvictionNotGuarded}},
+		{"etcd-0", true, []string{keys.EvictionReviewed}},
+		{"unmanaged-0", true, []string{keys.EvictionNotGuarded}},
 		{"unmanaged-0", false, nil},
 	} {
 		v := Reviewer{Store: silentFunction{}}

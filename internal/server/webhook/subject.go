@@ -10,7 +10,7 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -24,7 +24,7 @@ const readTimeout = time.Second
 
 // subject is the pod that a request is about.
 type subject struct {
-	set   guard.Set
+	set   snapshot.Set
 	index int
 	// uid is the one that the request names. For a request by name, it is that of the pod which the API server showed
 	// first, and "" until then.
@@ -83,7 +83,7 @@ func (v *Reviewer) answerWithoutReview(ctx context.Context, s *subject) *admissi
 	return nil
 }
 
-func (v *Reviewer) readPod(ctx context.Context, s subject) (guard.Pod, error) {
+func (v *Reviewer) readPod(ctx context.Context, s subject) (snapshot.Pod, error) {
 	if v.ReadPod == nil {
 		return v.cachedPod(s), nil
 	}
@@ -92,7 +92,7 @@ func (v *Reviewer) readPod(ctx context.Context, s subject) (guard.Pod, error) {
 	return v.ReadPod(ctx, s.set, s.name())
 }
 
-func (v *Reviewer) cachedPod(s subject) guard.Pod {
+func (v *Reviewer) cachedPod(s subject) snapshot.Pod {
 	_, observed, _ := v.Store.Observe(s.set.Namespace+"/"+s.set.Name, time.Now())
 	return observed.Pod(s.index)
 }

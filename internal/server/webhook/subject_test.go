@@ -14,8 +14,9 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -39,28 +40,28 @@ const (
 	longAgo = -time.Hour
 )
 
-func (w *replacement) podAt(now time.Time) guard.Pod {
+func (w *replacement) podAt(now time.Time) snapshot.Pod {
 	switch since := now.Sub(w.began); {
 	case since >= w.back:
-		return guard.Pod{Exists: true, Owned: true, UID: "new"}
+		return snapshot.Pod{Exists: true, Owned: true, UID: "new"}
 	case since >= w.gone:
-		return guard.Pod{}
+		return snapshot.Pod{}
 	default:
-		return guard.Pod{Exists: true, Owned: true, UID: "old", Terminating: since >= w.stops}
+		return snapshot.Pod{Exists: true, Owned: true, UID: "old", Terminating: since >= w.stops}
 	}
 }
 
 func (w *replacement) Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool) {
 	set, observed, _ := w.silentFunction.Observe(key, now)
 	observed.Pods[0] = w.podAt(now.Add(-w.cacheLag))
-	observed.Record.Eviction = &roll.Eviction{PodUID: w.permits, AllowedRequest: "r"}
+	observed.Record.Eviction = &rollout.Eviction{PodUID: w.permits, AllowedRequest: "r"}
 	return set, observed, true
 }
 
-func (w *replacement) readPod(context.Context, guard.Set, string) (guard.Pod, error) {
+func (w *replacement) readPod(context.Context, snapshot.Set, string) (snapshot.Pod, error) {
 	if w.failedReads > 0 {
 		w.failedReads--
-		return guard.Pod{}, errors.New("timeout")
+		return snapshot.Pod{}, errors.New("timeout")
 	}
 	return w.podAt(time.Now()), nil
 }

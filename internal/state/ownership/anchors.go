@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // A tool that has created the StatefulSet owns its defaulted updateStrategy. When that tool moves to server-side apply,
@@ -37,7 +37,7 @@ func Without(entries []metav1.ManagedFieldsEntry, manager string, fields ...fiel
 
 // Released returns the managedFields in which neither the function nor the plugin owns a part of the lock.
 func Released(entries []metav1.ManagedFieldsEntry, plugin string) (_ []metav1.ManagedFieldsEntry, changed bool) {
-	entries, byFunction := Without(entries, events.FieldManager, updateStrategy, rollingUpdate, Partition)
+	entries, byFunction := Without(entries, keys.FieldManager, updateStrategy, rollingUpdate, Partition)
 	entries, byPlugin := Without(entries, plugin, updateStrategy, rollingUpdate, Partition)
 	return entries, byFunction || byPlugin
 }
@@ -46,9 +46,9 @@ func Released(entries []metav1.ManagedFieldsEntry, plugin string) (_ []metav1.Ma
 // anchors. They outlive even kubectl replace, which drops all annotations.
 func LostLabel(set metav1.Object) bool {
 	isAnchored := func(e metav1.ManagedFieldsEntry) bool {
-		return e.Manager == events.FieldManager && OwnedFields(e).Has(updateStrategy)
+		return e.Manager == keys.FieldManager && OwnedFields(e).Has(updateStrategy)
 	}
-	return !events.IsManaged(set.GetLabels()) && set.GetDeletionTimestamp() == nil && slices.ContainsFunc(set.GetManagedFields(), isAnchored)
+	return !keys.IsManaged(set.GetLabels()) && set.GetDeletionTimestamp() == nil && slices.ContainsFunc(set.GetManagedFields(), isAnchored)
 }
 
 func edit(entries []metav1.ManagedFieldsEntry, manager string, add, remove *fieldpath.Set) (result []metav1.ManagedFieldsEntry, changed bool) {

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Partition is the path of the partition field in a StatefulSet.
@@ -17,7 +17,7 @@ var Partition = fieldpath.MakePathOrDie("spec", "updateStrategy", "rollingUpdate
 // OtherOwners names the field managers besides etcdroll that own the partition. Such a tool may undo what etcdroll writes.
 func OtherOwners(entries []metav1.ManagedFieldsEntry) (others []string) {
 	for _, e := range entries {
-		if e.Manager != events.FieldManager && OwnedFields(e).Has(Partition) {
+		if e.Manager != keys.FieldManager && OwnedFields(e).Has(Partition) {
 			others = append(others, safetext.OneLine(e.Manager, 80))
 		}
 	}

@@ -9,30 +9,30 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // ForWrite turns the write of a decision into one request.
 //
 // Invariant: the patch contains the UID and the resourceVersion of the observed
 // StatefulSet. So the API server refuses it if the StatefulSet has changed since.
-func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
+func ForWrite(set *appsv1.StatefulSet, w *rollout.Write) (Patch, error) {
 	annotations, err := AnnotationsFor(w)
 	if err != nil {
 		return Patch{}, err
 	}
 	if w.Record.Refused == stored.OverrideDigest(set.Annotations) {
-		annotations[events.AnnotationRefusedRevision] = w.Record.Target
-		if override := set.Annotations[events.AnnotationOverride]; override != "" {
-			annotations[events.AnnotationRefusedDespite] = override
+		annotations[keys.AnnotationRefusedRevision] = w.Record.Target
+		if override := set.Annotations[keys.AnnotationOverride]; override != "" {
+			annotations[keys.AnnotationRefusedDespite] = override
 		}
 	}
-	lastEviction := cmp.Or(w.Record.Eviction, &roll.Eviction{}).At
+	lastEviction := cmp.Or(w.Record.Eviction, &rollout.Eviction{}).At
 	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it
-		delete(annotations, events.AnnotationEvictionRefused)
+		delete(annotations, keys.AnnotationEvictionRefused)
 	}
 	if w.CurrentRevision != "" {
 		return CurrentRevision(set, annotations, w.CurrentRevision)
@@ -44,7 +44,7 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
 	if w.GiveUpPartitionOwnership {
 		givenUp = append(givenUp, ownership.Partition)
 	}
-	if owners, changed := ownership.Anchored(set, events.FieldManager, givenUp...); changed {
+	if owners, changed := ownership.Anchored(set, keys.FieldManager, givenUp...); changed {
 		metadata["managedFields"] = owners
 	}
 	if w.SetPartition {
@@ -88,16 +88,16 @@ func merge(set *appsv1.StatefulSet, metadata map[string]any, part string, fields
 
 // AnnotationsFor returns the new values of all annotations of etcdroll; nil removes one.
 // Each write sets all of them, so that no outdated one remains.
-func AnnotationsFor(w *roll.Write) (map[string]any, error) {
+func AnnotationsFor(w *rollout.Write) (map[string]any, error) {
 	record, err := stored.EncodeRecord(w.Record)
 	if err != nil {
 		return nil, err
 	}
 	annotations := map[string]any{
-		events.AnnotationRollout: record, events.AnnotationEvictionRefused: nil, events.AnnotationRefusedRevision: nil, events.AnnotationRefusedDespite: nil,
+		keys.AnnotationRollout: record, keys.AnnotationEvictionRefused: nil, keys.AnnotationRefusedRevision: nil, keys.AnnotationRefusedDespite: nil,
 	}
 	others := stored.StatusAnnotations(w.Status)
-	others[events.AnnotationHistory] = stored.EncodeHistory(w.Record.History)
+	others[keys.AnnotationHistory] = stored.EncodeHistory(w.Record.History)
 	for name, value := range others {
 		annotations[name] = value
 		if value == "" {
@@ -105,20 +105,20 @@ func AnnotationsFor(w *roll.Write) (map[string]any, error) {
 		}
 	}
 	if w.ClearLastMemberApproval {
-		annotations[events.AnnotationLastMemberApproved] = nil
+		annotations[keys.AnnotationLastMemberApproved] = nil
 	}
 	if w.ClearWindowWaiver {
-		annotations[events.AnnotationWindowWaived] = nil
+		annotations[keys.AnnotationWindowWaived] = nil
 	}
 	if w.ClearResume {
-		annotations[events.AnnotationResume] = nil
+		annotations[keys.AnnotationResume] = nil
 	}
 	return annotations, nil
 }
 
 // WritesAnnotation reports whether roll-fn writes the annotation with this key.
 func WritesAnnotation(key string) bool {
-	annotations, _ := AnnotationsFor(&roll.Write{}) // an empty record can always be encoded
+	annotations, _ := AnnotationsFor(&rollout.Write{}) // an empty record can always be encoded
 	_, found := annotations[key]
 	return found
 }

@@ -10,9 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // defaultServerName is the DNS name that a pod has through its governing service.
@@ -23,7 +23,7 @@ const fromProbe podspec.Origin = "etcdctl in a probe"
 
 // deriveAll works out the settings that config.yaml does not set. If the pod template does not
 // show which container runs etcd, config.yaml must set the port, and whether etcd uses TLS.
-func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
+func (s *Settings) deriveAll(set *appsv1.StatefulSet) *rollout.ConfigProblem {
 	s.derive("serviceName", "spec.serviceName of the StatefulSet", func() { s.Service = set.Spec.ServiceName })
 	s.deriveServerName()
 	if s.Etcd.Container == nil {

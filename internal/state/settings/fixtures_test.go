@@ -1,8 +1,8 @@
 package settings
 
-import "github.com/etcdroll/etcdroll/pkg/observe/observetest"
+import "github.com/etcdroll/etcdroll/internal/fixture"
 
-var etcdSet, setWithTLS = observetest.StatefulSet, observetest.StatefulSetWithTLS
+var etcdSet, setWithTLS = fixture.StatefulSet, fixture.StatefulSetWithTLS
 
 // noConfigYAML is for a StatefulSet without a configuration for etcdroll.
 const noConfigYAML = ""

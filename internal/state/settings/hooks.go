@@ -6,12 +6,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // checkHooks refuses a value that no CronJob can have as its name, such as a command or NAMESPACE/NAME.
-func (s *Settings) checkHooks() *roll.ConfigProblem {
-	check := func(key, name string) *roll.ConfigProblem {
+func (s *Settings) checkHooks() *rollout.ConfigProblem {
+	check := func(key, name string) *rollout.ConfigProblem {
 		if name == "" || len(validation.IsDNS1123Subdomain(name)) == 0 {
 			return nil
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/internal/fixture"
 )
 
 func TestABadSettingForJobsNamesItsKey(t *testing.T) {
@@ -17,7 +17,7 @@ func TestABadSettingForJobsNamesItsKey(t *testing.T) {
 		"hooks: {afterEach: ./run.sh}":  "key hooks.afterEach: value",
 		"hooks: {aftereach: something}": "afterEach",
 	} {
-		if _, problem := Configure(observetest.StatefulSet(3), text, nil); problem == nil || !strings.Contains(problem.Message, want) {
+		if _, problem := Configure(fixture.StatefulSet(3), text, nil); problem == nil || !strings.Contains(problem.Message, want) {
 			t.Errorf("%s: %+v", text, problem)
 		}
 	}

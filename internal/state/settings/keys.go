@@ -10,8 +10,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // key is one key of config.yaml.
@@ -81,7 +81,7 @@ var keys = []key{
 const maxErrors = 10
 
 // readConfig reads config.yaml strictly. The problem lists the invalid keys.
-func readConfig(text string) (Settings, *roll.ConfigProblem) {
+func readConfig(text string) (Settings, *rollout.ConfigProblem) {
 	s := Defaults()
 	values, err := parseConfig(text)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -42,7 +42,7 @@ func TestAMistakeInConfigYAMLIsNamed(t *testing.T) {
 		"aliases of aliases":      aliasBomb(),
 	} {
 		_, problem := readConfig(text)
-		if problem == nil || problem.Reason != roll.ReasonConfigInvalid || !golden.Matches(t, name, problem.Message) {
+		if problem == nil || problem.Reason != rollout.ReasonConfigInvalid || !golden.Matches(t, name, problem.Message) {
 			t.Errorf("%s: %+v", name, problem)
 		}
 	}

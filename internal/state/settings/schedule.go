@@ -10,8 +10,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/window"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -22,8 +22,8 @@ const (
 )
 
 // Schedule returns what the settings say about a restart that would begin now.
-func (s *Settings) Schedule(now time.Time) roll.Schedule {
-	return roll.Schedule{Opens: s.Windows.NextOpening(now), LastMember: s.LastMember}
+func (s *Settings) Schedule(now time.Time) rollout.Schedule {
+	return rollout.Schedule{Opens: s.Windows.NextOpening(now), LastMember: s.LastMember}
 }
 
 func readHold(s *Settings, value any) error {

@@ -9,10 +9,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/window"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // ConfigKey is the key of the ConfigMap that holds the configuration.
@@ -38,9 +38,9 @@ type Settings struct {
 	PasswordKey               string // key in AuthSecret, if the pod template names one
 
 	Windows    window.List
-	LastMember roll.LastMemberHold
+	LastMember rollout.LastMemberHold
 
-	Limits guard.Limits
+	Limits snapshot.Limits
 	Notes  []string // about keys with old names, and Misread
 
 	configYAML string
@@ -90,7 +90,7 @@ func (s *Settings) derive(key string, from podspec.Origin, set func()) {
 // empty, its pod template, and the ConfigMaps that the template uses. If there is a
 // problem, the limits are still usable. They are the defaults if config.yaml itself is
 // invalid.
-func Configure(set *appsv1.StatefulSet, configYAML string, maps podspec.ConfigMaps) (Settings, *roll.ConfigProblem) {
+func Configure(set *appsv1.StatefulSet, configYAML string, maps podspec.ConfigMaps) (Settings, *rollout.ConfigProblem) {
 	s, problem := readConfig(configYAML)
 	if problem != nil {
 		return s, problem
@@ -113,7 +113,7 @@ func (s *Settings) RehearseByDefault() {
 
 // Misread says that a value of config.yaml hardly means what its author thinks. The function still uses it, because it
 // may have been stored long ago.
-func (s *Settings) Misread() *roll.ConfigProblem {
+func (s *Settings) Misread() *rollout.ConfigProblem {
 	if err := safetext.Octal(s.configYAML); err != nil {
 		return Invalid("%s: %s", ConfigKey, err)
 	}
@@ -122,15 +122,15 @@ func (s *Settings) Misread() *roll.ConfigProblem {
 
 // Defaults returns the defaults.
 func Defaults() Settings {
-	return Settings{Port: podspec.DefaultClientPort, Limits: guard.DefaultLimits(), origins: map[string]podspec.Origin{}}
+	return Settings{Port: podspec.DefaultClientPort, Limits: snapshot.DefaultLimits(), origins: map[string]podspec.Origin{}}
 }
 
 // text returns the value of the key as text.
 func (k key) text(s *Settings) string { return fmt.Sprint(reflect.ValueOf(k.at(s)).Elem()) }
 
 // Invalid makes a problem with the configuration.
-func Invalid(format string, args ...any) *roll.ConfigProblem {
-	return &roll.ConfigProblem{Reason: roll.ReasonConfigInvalid, Message: fmt.Sprintf(format, args...)}
+func Invalid(format string, args ...any) *rollout.ConfigProblem {
+	return &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: fmt.Sprintf(format, args...)}
 }
 
 // ServerNameOf is the name that the certificate of this pod must contain.

@@ -9,9 +9,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -61,7 +61,7 @@ func TestWithoutConfigurationTheSettingsComeFromTheStatefulSet(t *testing.T) {
 			t.Errorf("%s: %s from %s", key, got.Value, got.Origin)
 		}
 	}
-	if s.Limits != guard.DefaultLimits() {
+	if s.Limits != snapshot.DefaultLimits() {
 		t.Errorf("limits %+v", s.Limits)
 	}
 }
@@ -176,7 +176,7 @@ steps: {replaceWindowSeconds: 4, candidateUpSeconds: 8, slowReadMilliseconds: 25
 	if problem != nil {
 		t.Fatal(problem.Message)
 	}
-	want := guard.DefaultLimits()
+	want := snapshot.DefaultLimits()
 	want.Cooldown, want.ReadyTimeout, want.HealthTimeout = 5*time.Second, 2*time.Minute, 20*time.Second
 	want.AllowDowntime, want.AllowEphemeral = true, true
 	want.NoElectionFor, want.MaxLag = 7*time.Second, 9
@@ -224,7 +224,7 @@ func TestAnInvalidConfigurationNamesKeyValueAndRemedy(t *testing.T) {
 		"auth: root:password",
 	} {
 		s, problem := Configure(etcdSet(3), text, podspec.NoConfigMaps)
-		if problem == nil || problem.Reason != roll.ReasonConfigInvalid {
+		if problem == nil || problem.Reason != rollout.ReasonConfigInvalid {
 			t.Errorf("%q is accepted: %+v", text, s)
 			continue
 		}
@@ -242,7 +242,7 @@ func TestAMisplacedPasswordIsNotInTheMessage(t *testing.T) {
 
 func TestEmptyGroupsAndKeysAreIgnored(t *testing.T) {
 	s, problem := Configure(etcdSet(3), "tls:\ngates:\ncooldownSeconds:\n", podspec.NoConfigMaps)
-	if problem != nil || s.Limits != guard.DefaultLimits() {
+	if problem != nil || s.Limits != snapshot.DefaultLimits() {
 		t.Errorf("%+v, %v", s, problem)
 	}
 }
@@ -251,7 +251,7 @@ func TestEmptyGroupsAndKeysAreIgnored(t *testing.T) {
 // configuration are meant, so it uses none of them.
 func TestAnInvalidConfigurationLeavesTheDefaultLimits(t *testing.T) {
 	s, problem := Configure(etcdSet(3), "readyTimeoutSeconds: 1\nnonsense: true\n", podspec.NoConfigMaps)
-	if problem == nil || s.Limits != guard.DefaultLimits() {
+	if problem == nil || s.Limits != snapshot.DefaultLimits() {
 		t.Errorf("%+v, %v", s.Limits, problem)
 	}
 }

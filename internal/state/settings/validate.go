@@ -9,12 +9,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // validate returns the first problem with the settings.
-func (s *Settings) validate(set *appsv1.StatefulSet) *roll.ConfigProblem {
+func (s *Settings) validate(set *appsv1.StatefulSet) *rollout.ConfigProblem {
 	return cmp.Or(
 		s.checkSetName(set),
 		s.checkHooks(),
@@ -32,7 +32,7 @@ func (s *Settings) validate(set *appsv1.StatefulSet) *roll.ConfigProblem {
 
 // checkReachable refuses an etcd that only its own pod can reach. A port in config.yaml is
 // accepted, because it may belong to a proxy in the pod.
-func (s *Settings) checkReachable() *roll.ConfigProblem {
+func (s *Settings) checkReachable() *rollout.ConfigProblem {
 	if s.IsConfigured("clientPort") || !s.Etcd.ListensOnLoopbackOnly() {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (s *Settings) checkReachable() *roll.ConfigProblem {
 }
 
 // checkSetName refuses a configuration that was written for another StatefulSet.
-func (s *Settings) checkSetName(set *appsv1.StatefulSet) *roll.ConfigProblem {
+func (s *Settings) checkSetName(set *appsv1.StatefulSet) *rollout.ConfigProblem {
 	switch {
 	case s.IsConfigured("stsName") && s.setName != set.Name:
 		return Invalid("%s: key stsName: value %s, but the StatefulSet is %s: correct it, or name another ConfigMap in the annotation of the StatefulSet", ConfigKey, safetext.Quoted(s.setName), safetext.Quoted(set.Name))
@@ -54,7 +54,7 @@ func (s *Settings) checkSetName(set *appsv1.StatefulSet) *roll.ConfigProblem {
 
 // checkTLSKeys refuses TLS keys that contradict each other. If TLS is off, the three
 // file paths may stay, because old configurations contain them.
-func (s *Settings) checkTLSKeys() *roll.ConfigProblem {
+func (s *Settings) checkTLSKeys() *rollout.ConfigProblem {
 	for _, k := range []string{"tls.secretName", "tls.serverName"} {
 		if !s.TLS && s.IsConfigured("tls.enabled") && s.IsConfigured(k) {
 			return Invalid("%s: key %s contradicts tls.enabled: false: remove one of them", ConfigKey, k)
@@ -72,7 +72,7 @@ func (s *Settings) checkTLSKeys() *roll.ConfigProblem {
 }
 
 // checkTLSFiles checks that there is a certificate and a key if TLS is on.
-func (s *Settings) checkTLSFiles() *roll.ConfigProblem {
+func (s *Settings) checkTLSFiles() *rollout.ConfigProblem {
 	if !s.TLS || s.TLSSecret != "" {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (s *Settings) lacksTLSFile() bool {
 
 // TemplateLacksTLSFile is not nil if etcdroll has no certificate because etcd itself has none. That is no mistake in the
 // settings, so it is reported only when the certificate is needed, and the gates can judge the template first.
-func (s *Settings) TemplateLacksTLSFile() *roll.ConfigProblem {
+func (s *Settings) TemplateLacksTLSFile() *rollout.ConfigProblem {
 	flag := s.Etcd.LacksForTLS()
 	if flag == "" || !s.lacksTLSFile() {
 		return nil
@@ -105,7 +105,7 @@ var placeholder = regexp.MustCompile(`\{[^}]*\}?`)
 
 // checkServerName checks that the placeholders in tls.ServerNameOf, such as {pod}, are known and
 // have a value.
-func (s *Settings) checkServerName() *roll.ConfigProblem {
+func (s *Settings) checkServerName() *rollout.ConfigProblem {
 	for _, p := range placeholder.FindAllString(s.ServerName, -1) {
 		if !slices.Contains([]string{"{pod}", "{service}", "{namespace}"}, p) {
 			return Invalid("%s: key tls.serverName: value %s: %s is none of {pod}, {service}, {namespace}", ConfigKey, safetext.Quoted(s.ServerName), safetext.Quoted(p))
@@ -119,7 +119,7 @@ func (s *Settings) checkServerName() *roll.ConfigProblem {
 
 // checkScheme refuses a tls.enabled that contradicts the address on which etcd
 // listens, unless the start script has an etcd command for each case.
-func (s *Settings) checkScheme() *roll.ConfigProblem {
+func (s *Settings) checkScheme() *rollout.ConfigProblem {
 	if !s.IsConfigured("tls.enabled") {
 		return nil
 	}
@@ -136,7 +136,7 @@ func (s *Settings) checkScheme() *roll.ConfigProblem {
 
 // checkQuotaLimits refuses a limit for the warning that is above the limit at which the rollout
 // stops. The warning would come too late.
-func (s *Settings) checkQuotaLimits() *roll.ConfigProblem {
+func (s *Settings) checkQuotaLimits() *rollout.ConfigProblem {
 	if s.Limits.QuotaNote > s.Limits.QuotaStop {
 		return Invalid("%s: gates.databaseBelowQuota.note %v is above gates.databaseBelowQuota.stop %v: lower it", ConfigKey, s.Limits.QuotaNote, s.Limits.QuotaStop)
 	}
@@ -151,7 +151,7 @@ func (s *Settings) EtcdWithoutConfigMaps() podspec.Process {
 
 // checkClientPort refuses a port that does not belong to etcd, because another program
 // could receive the credentials there.
-func (s *Settings) checkClientPort() *roll.ConfigProblem {
+func (s *Settings) checkClientPort() *rollout.ConfigProblem {
 	ports := s.Etcd.ClientPorts()
 	if s.AuthSecret != "" { // a person who may only edit ConfigMaps must not choose where the password is sent
 		ports = s.EtcdWithoutConfigMaps().ClientPorts()
@@ -166,7 +166,7 @@ func (s *Settings) checkClientPort() *roll.ConfigProblem {
 // checkPasswordIsInSecret refuses a password that the pod template contains as plain text.
 // etcdroll reads passwords from Secrets only. With TLS, it may need no password, because etcd can
 // take the user from the client certificate.
-func (s *Settings) checkPasswordIsInSecret() *roll.ConfigProblem {
+func (s *Settings) checkPasswordIsInSecret() *rollout.ConfigProblem {
 	c := s.Etcd.Container
 	if s.AuthSecret != "" || s.TLS || !podspec.ImageEnablesAuthentication(c) || s.FirstPod.Environment(c)["ETCD_ROOT_PASSWORD"] == "" {
 		return nil
@@ -178,7 +178,7 @@ func (s *Settings) checkPasswordIsInSecret() *roll.ConfigProblem {
 // checkPasswordIsEncrypted refuses to send a password without TLS, unless the pod template
 // proves that etcd serves plain HTTP. Without this check, a person who may only edit the
 // ConfigMap could set tls.enabled to false and read the password on the network.
-func (s *Settings) checkPasswordIsEncrypted() *roll.ConfigProblem {
+func (s *Settings) checkPasswordIsEncrypted() *rollout.ConfigProblem {
 	if s.AuthSecret == "" || s.TLS || s.EtcdWithoutConfigMaps().ServesPlainHTTP(s.Port) {
 		return nil
 	}

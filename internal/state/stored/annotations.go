@@ -7,17 +7,17 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // State is what etcdroll has written into the annotations of a StatefulSet, in today's format.
 type State struct {
-	Status roll.Status
-	Record roll.Record // with its History
+	Status rollout.Status
+	Record rollout.Record // with its History
 
 	// An annotation that cannot be read counts as missing, and its error is for the log.
 	RecordErr, HistoryErr error
@@ -26,8 +26,8 @@ type State struct {
 // Read reads the status, the record and the history, whichever release has written them.
 func Read(annotations map[string]string) State {
 	s := State{Status: Status(annotations)}
-	s.Record, s.RecordErr = parseRecord(annotations[events.AnnotationRollout])
-	history, err := parseHistory(annotations[events.AnnotationHistory])
+	s.Record, s.RecordErr = parseRecord(annotations[keys.AnnotationRollout])
+	history, err := parseHistory(annotations[keys.AnnotationHistory])
 	if s.HistoryErr = err; len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
 		s.Record.History = history
 	}
@@ -36,32 +36,32 @@ func Read(annotations map[string]string) State {
 }
 
 // Status is the part of Read that decodes no JSON, for callers that look at many StatefulSets.
-func Status(annotations map[string]string) roll.Status {
-	return roll.Status{
-		Phase:             roll.Phase(annotations[events.AnnotationPhase]),
-		ConvergedRevision: annotations[events.AnnotationConvergedRevision],
-		ConvergedRelease:  annotations[events.AnnotationConverged],
-		HaltedRevision:    annotations[events.AnnotationHaltedRevision],
-		HaltID:            annotations[events.AnnotationHaltID],
-		Reason:            oldnames.Current(oldnames.Reason, roll.Reason(annotations[events.AnnotationReason])),
-		Message:           annotations[events.AnnotationMessage],
-		Unauthenticated:   annotations[events.AnnotationAuthentication] == events.AuthenticationNone,
+func Status(annotations map[string]string) rollout.Status {
+	return rollout.Status{
+		Phase:             rollout.Phase(annotations[keys.AnnotationPhase]),
+		ConvergedRevision: annotations[keys.AnnotationConvergedRevision],
+		ConvergedRelease:  annotations[keys.AnnotationConverged],
+		HaltedRevision:    annotations[keys.AnnotationHaltedRevision],
+		HaltID:            annotations[keys.AnnotationHaltID],
+		Reason:            oldnames.Current(oldnames.Reason, rollout.Reason(annotations[keys.AnnotationReason])),
+		Message:           annotations[keys.AnnotationMessage],
+		Unauthenticated:   annotations[keys.AnnotationAuthentication] == keys.AuthenticationNone,
 	}
 }
 
 // parseRecord reads the record of the rollout from its annotation. Without the annotation,
 // the record is empty. An unreadable annotation also gives an empty record, and an error for
 // the log. This is safe, because a halt is stored in other annotations.
-func parseRecord(text string) (roll.Record, error) {
+func parseRecord(text string) (rollout.Record, error) {
 	if text == "" {
-		return roll.Record{}, nil
+		return rollout.Record{}, nil
 	}
-	var r roll.Record
+	var r rollout.Record
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return roll.Record{}, fmt.Errorf("annotation %s: %w", events.AnnotationRollout, err)
+		return rollout.Record{}, fmt.Errorf("annotation %s: %w", keys.AnnotationRollout, err)
 	}
 	if r.Seq < 0 {
-		return roll.Record{}, fmt.Errorf("annotation %s: negative sequence %d", events.AnnotationRollout, r.Seq)
+		return rollout.Record{}, fmt.Errorf("annotation %s: negative sequence %d", keys.AnnotationRollout, r.Seq)
 	}
 	migrate(text, &r)
 	return r, nil
@@ -70,33 +70,33 @@ func parseRecord(text string) (roll.Record, error) {
 // parseHistory reads the history of rollouts from its annotation. No decision depends on the
 // history, so the caller only logs the error of an unreadable annotation. The next write
 // replaces the annotation.
-func parseHistory(text string) ([]roll.Summary, error) {
+func parseHistory(text string) ([]rollout.Summary, error) {
 	if text == "" {
 		return nil, nil
 	}
-	var history []roll.Summary
+	var history []rollout.Summary
 	if err := json.Unmarshal([]byte(text), &history); err != nil {
-		return nil, fmt.Errorf("annotation %s: %w", events.AnnotationHistory, err)
+		return nil, fmt.Errorf("annotation %s: %w", keys.AnnotationHistory, err)
 	}
 	return history, nil
 }
 
 // StatusAnnotations returns all annotations of the status. An empty value removes
 // the annotation.
-func StatusAnnotations(s roll.Status) map[string]string {
+func StatusAnnotations(s rollout.Status) map[string]string {
 	authentication := ""
 	if s.Unauthenticated {
-		authentication = events.AuthenticationNone
+		authentication = keys.AuthenticationNone
 	}
 	return map[string]string{
-		events.AnnotationAuthentication:    authentication,
-		events.AnnotationPhase:             string(s.Phase),
-		events.AnnotationConvergedRevision: s.ConvergedRevision,
-		events.AnnotationConverged:         s.ConvergedRelease,
-		events.AnnotationHaltedRevision:    s.HaltedRevision,
-		events.AnnotationHaltID:            s.HaltID,
-		events.AnnotationReason:            string(s.Reason),
-		events.AnnotationMessage:           safetext.EachCause(s.Message, messageLength),
+		keys.AnnotationAuthentication:    authentication,
+		keys.AnnotationPhase:             string(s.Phase),
+		keys.AnnotationConvergedRevision: s.ConvergedRevision,
+		keys.AnnotationConverged:         s.ConvergedRelease,
+		keys.AnnotationHaltedRevision:    s.HaltedRevision,
+		keys.AnnotationHaltID:            s.HaltID,
+		keys.AnnotationReason:            string(s.Reason),
+		keys.AnnotationMessage:           safetext.EachCause(s.Message, messageLength),
 	}
 }
 
@@ -109,7 +109,7 @@ const maxRecord = 8 << 10
 
 // EncodeRecord returns the record as JSON. If the text is too long, EncodeRecord leaves out
 // more and more parts of the record, first those that only people read.
-func EncodeRecord(r roll.Record) (string, error) {
+func EncodeRecord(r rollout.Record) (string, error) {
 	r.Stops = slices.Clone(r.Stops[max(0, len(r.Stops)-10):]) // the last ten
 	for i := range r.Stops {
 		r.Stops[i].Message = safetext.EachCause(r.Stops[i].Message, 300)
@@ -151,7 +151,7 @@ func cutShort(texts []string) []string {
 }
 
 // withShortTexts never empties a failure, because it would then count as a pass.
-func withShortTexts(jobs roll.Jobs) roll.Jobs {
+func withShortTexts(jobs rollout.Jobs) rollout.Jobs {
 	const length = 80
 	jobs.NotChecked = nil
 	for _, text := range []*string{
@@ -175,18 +175,18 @@ const HistoryLength = 10
 
 // EncodeHistory returns at most ten rollouts as JSON. If the text is too long, it leaves out details, those of the
 // latest rollout last. If this is not enough, it returns "", because the history must not prevent a write.
-func EncodeHistory(history []roll.Summary) string {
+func EncodeHistory(history []rollout.Summary) string {
 	history = worthKeeping(history)
 	latest := max(0, len(history)-1)
-	for _, part := range [][]roll.Summary{history[:latest], history[latest:]} {
-		for _, leaveOut := range []func(*roll.Summary){
-			func(*roll.Summary) {}, // the whole history
-			func(r *roll.Summary) {
+	for _, part := range [][]rollout.Summary{history[:latest], history[latest:]} {
+		for _, leaveOut := range []func(*rollout.Summary){
+			func(*rollout.Summary) {}, // the whole history
+			func(r *rollout.Summary) {
 				r.Restarted = r.Restarted || len(r.Pods) > 0
-				r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, roll.Jobs{}
-				r.Elections = slices.DeleteFunc(slices.Clone(r.Elections), func(e roll.Election) bool { return e.Planned })
+				r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, rollout.Jobs{}
+				r.Elections = slices.DeleteFunc(slices.Clone(r.Elections), func(e rollout.Election) bool { return e.Planned })
 			},
-			func(r *roll.Summary) { r.Stops, r.Elections = nil, nil },
+			func(r *rollout.Summary) { r.Stops, r.Elections = nil, nil },
 		} {
 			for i := range part {
 				leaveOut(&part[i])
@@ -201,8 +201,8 @@ func EncodeHistory(history []roll.Summary) string {
 
 // worthKeeping first drops the rollouts that have touched no member, the oldest first. The last two always stay, so
 // that a refused template can still be seen after its revert.
-func worthKeeping(history []roll.Summary) []roll.Summary {
-	touchedNoMember := func(r roll.Summary) bool {
+func worthKeeping(history []rollout.Summary) []rollout.Summary {
+	touchedNoMember := func(r rollout.Summary) bool {
 		return !r.Restarted && len(r.Pods)+len(r.Unguarded)+len(r.Replaced)+r.LeaderMoves == 0
 	}
 	history = slices.Clone(history)
@@ -216,18 +216,18 @@ func worthKeeping(history []roll.Summary) []roll.Summary {
 // ReleaseProblem checks the name of a rollout, which a user writes into the annotation etcdroll.dev/release. The
 // user can then wait for this name with kubectl wait --for=jsonpath=...=NAME, but kubectl does not understand every
 // text.
-func ReleaseProblem(name string) *roll.ConfigProblem {
+func ReleaseProblem(name string) *rollout.ConfigProblem {
 	const maxLength = 256
 	if !strings.ContainsAny(name, "=\n") && len(name) <= maxLength {
 		return nil
 	}
 	return settings.Invalid("annotation %s: %s contains \"=\", a line break or more than %d characters; use a plain name such as v42 or a commit hash",
-		events.AnnotationRelease, safetext.Quoted(name), maxLength)
+		keys.AnnotationRelease, safetext.Quoted(name), maxLength)
 }
 
 // completeFromHistory gives its Base to the record of a rollout that an earlier version has begun. That version looked
 // the revision up in the history.
-func completeFromHistory(r *roll.Record) {
+func completeFromHistory(r *rollout.Record) {
 	for _, earlier := range slices.Backward(r.History) {
 		if r.Base == "" && r.UID != "" && !r.Done && !earlier.Superseded {
 			r.Base = earlier.Target

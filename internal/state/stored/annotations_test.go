@@ -4,22 +4,18 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 func TestTheStatusIsTheSameAfterWritingAndReading(t *testing.T) {
-	s := roll.Status{
-		Phase: roll.PhaseHalted, ConvergedRevision: "a", ConvergedRelease: "v42", HaltedRevision: "b", HaltID: "b-4",
-		Reason: roll.ReasonNotReady, Message: "etcd-2 is not Ready",
+	s := rollout.Status{
+		Phase: rollout.PhaseHalted, ConvergedRevision: "a", ConvergedRelease: "v42", HaltedRevision: "b", HaltID: "b-4",
+		Reason: rollout.ReasonNotReady, Message: "etcd-2 is not Ready",
 	}
 	if got := Status(StatusAnnotations(s)); got != s {
 		t.Errorf("got %+v", got)
@@ -29,10 +25,10 @@ func TestTheStatusIsTheSameAfterWritingAndReading(t *testing.T) {
 // The IDs of etcd are too large for numbers in JSON.
 // Case ET-30 in test/cases.
 func TestTheRecordIsTheSameAfterWritingAndReading(t *testing.T) {
-	r := roll.Record{
+	r := rollout.Record{
 		UID: "u", Seq: 4, Target: "b", Generation: 9, Started: noon, Cluster: 1<<63 + 1, Term: 7,
-		Members: map[int]guard.ID{0: 1<<64 - 1}, Attempts: map[int]int{2: 1},
-		Step: &roll.Step{Kind: roll.StepMove, Index: 2, From: 1, To: 2, Started: noon},
+		Members: map[int]snapshot.ID{0: 1<<64 - 1}, Attempts: map[int]int{2: 1},
+		Step: &rollout.Step{Kind: rollout.StepMove, Index: 2, From: 1, To: 2, Started: noon},
 	}
 	text, err := EncodeRecord(r)
 	if err != nil {
@@ -54,13 +50,13 @@ func TestTheRecordIsTheSameAfterWritingAndReading(t *testing.T) {
 // left out first. Decisions need the recent revisions, because etcdroll halts a rollout if the
 // template changes too often.
 func TestAShortenedRecordKeepsWhatDecisionsNeed(t *testing.T) {
-	r := roll.Record{UID: "u", Seq: 12, Target: "b", Term: 3, Attempts: map[int]int{1: 2}}
+	r := rollout.Record{UID: "u", Seq: 12, Target: "b", Term: 3, Attempts: map[int]int{1: 2}}
 	for range 60 {
-		r.Stops = append(r.Stops, roll.Stop{Phase: roll.PhaseBlocked, Message: strings.Repeat("because ", 200)})
+		r.Stops = append(r.Stops, rollout.Stop{Phase: rollout.PhaseBlocked, Message: strings.Repeat("because ", 200)})
 		r.Overrides = append(r.Overrides, "DatabaseBelowQuota: "+strings.Repeat("because ", 20))
 	}
 	for range 400 {
-		r.RecentRevisions = append(r.RecentRevisions, roll.SeenRevision{Target: "etcd-" + strings.Repeat("x", 10), At: noon})
+		r.RecentRevisions = append(r.RecentRevisions, rollout.SeenRevision{Target: "etcd-" + strings.Repeat("x", 10), At: noon})
 	}
 	text, err := EncodeRecord(r)
 	if err != nil || len(text) > maxRecord {
@@ -74,21 +70,21 @@ func TestAShortenedRecordKeepsWhatDecisionsNeed(t *testing.T) {
 
 // tenRollouts returns a long history, to test whether it fits into its annotation: ten rollouts of
 // seven members, each halted once.
-func tenRollouts(message string) []roll.Summary {
-	pods, attempts := map[int]roll.PodRecord{}, map[int]int{}
+func tenRollouts(message string) []rollout.Summary {
+	pods, attempts := map[int]rollout.PodRecord{}, map[int]int{}
 	for i := range 7 {
-		pods[i], attempts[i] = roll.PodRecord{Began: noon, Ready: noon, Finished: noon}, 1
+		pods[i], attempts[i] = rollout.PodRecord{Began: noon, Ready: noon, Finished: noon}, 1
 	}
-	return slices.Repeat([]roll.Summary{{
+	return slices.Repeat([]rollout.Summary{{
 		Target: "etcd-5f5bf5f4db", Started: noon, Ended: noon, Steps: 20, Pods: pods, Attempts: attempts,
-		Stops: []roll.Stop{{Phase: roll.PhaseHalted, Reason: roll.ReasonNotReady, Message: message, From: noon, Until: noon}},
+		Stops: []rollout.Stop{{Phase: rollout.PhaseHalted, Reason: rollout.ReasonNotReady, Message: message, From: noon, Until: noon}},
 	}}, 10)
 }
 
 // The history must stay small. Old rollouts lose the times of their pods first.
 func TestTheHistoryKeepsTheReasonsOfTenRollouts(t *testing.T) {
-	older := roll.Summary{Target: "older"}
-	text := EncodeHistory(append([]roll.Summary{older}, tenRollouts("etcd-2 is not Ready 5m0s after its replacement began: exit code 2")...))
+	older := rollout.Summary{Target: "older"}
+	text := EncodeHistory(append([]rollout.Summary{older}, tenRollouts("etcd-2 is not Ready 5m0s after its replacement began: exit code 2")...))
 	history, err := parseHistory(text)
 	if err != nil || len(history) != 10 || len(text) > maxRecord {
 		t.Fatalf("%d rollouts in %d bytes, %v", len(history), len(text), err)
@@ -109,7 +105,7 @@ func TestAnOversizedHistoryNeverPreventsAWrite(t *testing.T) {
 	if text := EncodeHistory(tenRollouts(strings.Repeat("x", maxRecord))); len(text) > maxRecord || !strings.Contains(text, "etcd-5f5bf5f4db") {
 		t.Errorf("long messages give %d bytes", len(text))
 	}
-	if text := EncodeHistory([]roll.Summary{{Target: strings.Repeat("x", maxRecord)}}); text != "" {
+	if text := EncodeHistory([]rollout.Summary{{Target: strings.Repeat("x", maxRecord)}}); text != "" {
 		t.Errorf("a long name gives %d bytes", len(text))
 	}
 }
@@ -124,55 +120,9 @@ func TestTheNameOfAReleaseMustWorkWithKubectlWait(t *testing.T) {
 	}
 }
 
-// An override switches off a safety check. So etcdroll accepts no text with a mistake.
-func TestOverridesAreReadStrictly(t *testing.T) {
-	until := "2026-12-01T00:00:00Z"
-	want := guard.Override{Gate: guard.ReadyLongEnough, Revision: "etcd-b", Until: observetest.Noon.Add(12 * time.Hour), Reason: "known, see ticket = 7"}
-	for _, text := range []string{
-		"gate=ReadyLongEnough,revision=etcd-b,until=" + until + ",reason=known, see ticket = 7",
-		`[{"gate":"ReadyLongEnough","revision":"etcd-b","until":"` + until + `","reason":"known, see ticket = 7"}]`,
-	} {
-		got, _, problem := Overrides(text)
-		if problem != nil || len(got) != 1 || got[0] != want {
-			t.Errorf("%s: %+v, %+v", text, got, problem)
-		}
-	}
-	for _, text := range []string{
-		"gate=ReadyLongEnough,revision=b,until=tomorrow,reason=r",
-		"gate=ReadyLongEnough,revision=b,until=" + until,
-		"gate=ReadyLongEnough,until=" + until + ",reason=r",
-		"gate=Sneaked,revision=b,until=" + until + ",reason=r",
-		"gate=QuorumRemains,revision=b,until=" + until + ",reason=r",
-		"gate=ReadyLongEnough,gate=DatabaseBelowQuota,revision=b,until=" + until + ",reason=r",
-		"force=yes",
-		`[{"gate":"ReadyLongEnough","force":true}]`,
-		`[{"gate":"ReadyLongEnough"`,
-		`[] []`,
-		"true",
-	} {
-		got, _, problem := Overrides(text)
-		if problem == nil || len(got) != 0 || problem.Reason != roll.ReasonConfigInvalid ||
-			!golden.Matches(t, text, problem.Message) || !strings.Contains(problem.Message, events.AnnotationOverride) {
-			t.Errorf("%s: %+v, %+v", text, got, problem)
-		}
-	}
-	if got, _, problem := Overrides(" "); got != nil || problem != nil {
-		t.Errorf("empty annotation: %v, %v", got, problem)
-	}
-}
-
-// Most hard gates cannot be overridden. But a rollout may continue in spite of the alarm NOSPACE, if a
-// person allows it. The gate itself checks which alarm it is.
-func TestTheGateForAlarmsCanBeOverriddenAlthoughItIsHard(t *testing.T) {
-	got, _, problem := Overrides("gate=NoAlarms,revision=b,until=2026-12-01T00:00:00Z,reason=r")
-	if problem != nil || len(got) != 1 {
-		t.Errorf("got %v, %v", got, problem)
-	}
-}
-
 func TestTheMessageOfAHaltCannotMakeTheRecordTooLong(t *testing.T) {
-	recovery := &roll.Recovery{HaltMessage: strings.Repeat("<", messageLength), CauseGone: true}
-	text, err := EncodeRecord(roll.Record{Recovery: recovery})
+	recovery := &rollout.Recovery{HaltMessage: strings.Repeat("<", messageLength), CauseGone: true}
+	text, err := EncodeRecord(rollout.Record{Recovery: recovery})
 	if r, _ := parseRecord(text); err != nil || !r.Recovery.CauseGone || len(recovery.HaltMessage) != messageLength {
 		t.Errorf("error %v, record %.100s", err, text)
 	}

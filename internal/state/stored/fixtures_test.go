@@ -1,5 +1,5 @@
 package stored
 
-import "github.com/etcdroll/etcdroll/pkg/observe/observetest"
+import "github.com/etcdroll/etcdroll/internal/fixture"
 
-var noon = observetest.Noon
+var noon = fixture.Noon

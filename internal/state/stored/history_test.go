@@ -4,16 +4,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // The long messages make the history lose its details, which must not make a real rollout look like a refused one.
 func TestRefusedTemplatesDoNotPushRealRolloutsOutOfTheHistory(t *testing.T) {
-	var history []roll.Summary
+	var history []rollout.Summary
 	for _, target := range strings.Fields("1 2 3 4 5 6 7 8 refused revert refused revert refused revert") {
-		next := roll.Summary{Target: target, Superseded: target == "refused", Stops: []roll.Stop{{Message: strings.Repeat("x", 900)}}}
+		next := rollout.Summary{Target: target, Superseded: target == "refused", Stops: []rollout.Stop{{Message: strings.Repeat("x", 900)}}}
 		if len(target) == 1 {
-			next.Pods = map[int]roll.PodRecord{0: {}}
+			next.Pods = map[int]rollout.PodRecord{0: {}}
 		}
 		var err error
 		if history, err = parseHistory(EncodeHistory(append(history, next))); err != nil {

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // JSON needs six bytes for "<".
 func TestTheWordsOfAJobCannotMakeTheRecordTooLong(t *testing.T) {
 	words := strings.Repeat("<", 600)
-	record := roll.Record{Jobs: roll.Jobs{
-		Current: &roll.Job{Name: "etcd-before-1", Failure: words}, Rehearsal: &roll.Rehearsal{Failure: words},
+	record := rollout.Record{Jobs: rollout.Jobs{
+		Current: &rollout.Job{Name: "etcd-before-1", Failure: words}, Rehearsal: &rollout.Rehearsal{Failure: words},
 		NotChecked: slices.Repeat([]string{words[:200]}, 9),
 	}}
 	text, err := EncodeRecord(record)
@@ -25,12 +25,5 @@ func TestTheWordsOfAJobCannotMakeTheRecordTooLong(t *testing.T) {
 	}
 	if record.Jobs.Current.Failure != words {
 		t.Error("the record of the caller was changed")
-	}
-}
-
-func TestTheRehearsalCanBeOverridden(t *testing.T) {
-	overrides, _, problem := Overrides("gate=Rehearsal,revision=etcd-b,until=2026-01-31T18:00:00Z,reason=tried")
-	if problem != nil || len(overrides) != 1 || overrides[0].Gate != roll.RehearsalGate {
-		t.Errorf("%+v, %+v", overrides, problem)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Refusal is the last eviction that the function has refused.
@@ -34,7 +34,7 @@ var refusalParts = regexp.MustCompile(`^.*?: (.*) \((\S+)\)$`)
 
 // WhyRefused returns the words of the refusal, if it is about this request; otherwise "".
 func WhyRefused(request string, annotations map[string]string) string {
-	refusal := annotations[events.AnnotationEvictionRefused]
+	refusal := annotations[keys.AnnotationEvictionRefused]
 	why, isThis := strings.CutPrefix(refusal, request+": ")
 	if !isThis {
 		return ""
@@ -47,7 +47,7 @@ func WhyRefused(request string, annotations map[string]string) string {
 
 // RefusalWithin returns the refusal in the annotations, if it is younger than this age; otherwise nil.
 func RefusalWithin(age time.Duration, annotations map[string]string, now time.Time) *Refusal {
-	parts := refusalParts.FindStringSubmatch(annotations[events.AnnotationEvictionRefused])
+	parts := refusalParts.FindStringSubmatch(annotations[keys.AnnotationEvictionRefused])
 	if parts == nil {
 		return nil
 	}

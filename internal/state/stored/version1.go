@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // version1 has the fields of a record of format version 1 that have moved. A record has no version number, and no
@@ -17,21 +17,21 @@ import (
 type version1 struct {
 	Pods settledPods `json:"pods"`
 	Last *struct {
-		roll.Summary
+		rollout.Summary
 		Pods settledPods `json:"pods"`
 	} `json:"last"`
 }
 
 type settledPods map[int]struct {
-	roll.PodRecord
+	rollout.PodRecord
 	Settled time.Time `json:"settled"`
 }
 
-func (old settledPods) current() map[int]roll.PodRecord {
+func (old settledPods) current() map[int]rollout.PodRecord {
 	if len(old) == 0 {
 		return nil
 	}
-	pods := map[int]roll.PodRecord{}
+	pods := map[int]rollout.PodRecord{}
 	for i, pod := range old {
 		if pod.Finished.IsZero() {
 			pod.Finished = pod.Settled
@@ -42,7 +42,7 @@ func (old settledPods) current() map[int]roll.PodRecord {
 }
 
 // migrate completes r, which was decoded from the text, with what format version 1 has stored differently.
-func migrate(text string, r *roll.Record) {
+func migrate(text string, r *rollout.Record) {
 	if r.Step != nil {
 		r.Step.Kind = oldnames.Current(oldnames.Step, r.Step.Kind)
 	}
@@ -58,7 +58,7 @@ func migrate(text string, r *roll.Record) {
 		last := old.Last.Summary
 		last.Pods = old.Last.Pods.current()
 		renameGates(last.Overrides)
-		r.History, r.EverConverged = []roll.Summary{last}, true
+		r.History, r.EverConverged = []rollout.Summary{last}, true
 	}
 }
 

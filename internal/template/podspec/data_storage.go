@@ -9,7 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -19,21 +19,21 @@ import (
 //
 // etcdroll may not see all settings, for example those in a Secret. Then the answer is known only if
 // the template names the data directory.
-func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, where string) {
+func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind snapshot.Storage, where string) {
 	dir := etcd.dataDirSetting()
 	switch {
 	case etcd.settings["data-dir"].value == "" && !mayKeepData(set, etcd.Container):
-		return guard.Ephemeral, "container " + etcd.Container.Name + " has no persistent volume"
+		return snapshot.Ephemeral, "container " + etcd.Container.Name + " has no persistent volume"
 	case dir == "":
-		return guard.StorageUnknown, etcd.whySettingsIncomplete
+		return snapshot.StorageUnknown, etcd.whySettingsIncomplete
 	}
 	kind, where = storageOf(set, etcd, dir)
-	if kind != guard.Persistent && dir == bitnamiDataDir && runsBitnamiScript(etcd.Container) {
+	if kind != snapshot.Persistent && dir == bitnamiDataDir && runsBitnamiScript(etcd.Container) {
 		where += "; Bitnami's image keeps the data there whatever ETCD_DATA_DIR says, so it needs a claim at " + path.Dir(dir)
 	}
 	wal, _ := etcd.Setting("wal-dir")
 	for _, other := range slices.Concat(etcd.otherDataDirs, []string{wal}) {
-		if other != "" && kind == guard.Persistent {
+		if other != "" && kind == snapshot.Persistent {
 			kind, where = storageOf(set, etcd, other)
 		}
 	}
@@ -64,20 +64,20 @@ type placeOfData struct{ database, wal string }
 // storageOf returns the kind of storage that holds a file or directory of the etcd
 // container. The second result says where the file is, for messages. If the storage is not
 // persistent, it also says why.
-func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.Storage, where string) {
+func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind snapshot.Storage, where string) {
 	c := etcd.Container
 	file, isComplete := etcd.absolutePath(file)
 	if !isComplete {
-		return guard.StorageUnknown, file + " is in the working directory of the image"
+		return snapshot.StorageUnknown, file + " is in the working directory of the image"
 	}
 	if known, unknown, hasUnknown := strings.Cut(file, "$("); hasUnknown {
 		if _, _, found := mountOf(c, known); !found {
-			return guard.StorageUnknown, "the value of $(" + unknown + " is not known"
+			return snapshot.StorageUnknown, "the value of $(" + unknown + " is not known"
 		}
 	}
 	mount, _, found := mountOf(c, file)
 	if !found {
-		return guard.Ephemeral, file + " is on no volume"
+		return snapshot.Ephemeral, file + " is on no volume"
 	}
 	volume := volumeNamed(&set.Spec.Template.Spec, mount.Name)
 	where = file + " is on volume " + mount.Name
@@ -85,17 +85,17 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	switch {
 	case isPersistent(set, mount.Name) && changing != "":
 		where = strings.ReplaceAll(where, outputOfHostname, "$(hostname -i)")
-		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + changing + " changes"
+		return snapshot.Ephemeral, where + ", but in a new directory after each restart, because " + changing + " changes"
 	case isPersistent(set, mount.Name):
-		return guard.Persistent, where
+		return snapshot.Persistent, where
 	case volume == nil:
-		return guard.StorageUnknown, where + ", which does not exist"
+		return snapshot.StorageUnknown, where + ", which does not exist"
 	case volume.EmptyDir != nil, volume.Ephemeral != nil, volume.CSI != nil:
-		return guard.Ephemeral, where + ", which is deleted with the pod"
+		return snapshot.Ephemeral, where + ", which is deleted with the pod"
 	case volume.HostPath != nil:
-		return guard.StorageUnknown, where + ", a directory of the node"
+		return snapshot.StorageUnknown, where + ", a directory of the node"
 	}
-	return guard.StorageUnknown, where
+	return snapshot.StorageUnknown, where
 }
 
 // variableChangedByRestart names a variable in a path or address that gets another value when the pod

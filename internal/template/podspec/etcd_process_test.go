@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // etcdOf finds the etcd process in a pod with these containers. Its container is nil if no
@@ -206,7 +206,7 @@ func TestAMissingConfigMapIsNamed(t *testing.T) {
 	spec := &set.Spec.Template.Spec
 	spec.Containers[0].Command, spec.Containers[0].Args = []string{"wrapper"}, nil
 	spec.Volumes = []corev1.Volume{{Name: "files", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}}}}
-	if got := Template(set, NoConfigMaps); got.Data != guard.StorageUnknown || !strings.Contains(got.DataDetail, "ConfigMap settings") {
+	if got := Template(set, NoConfigMaps); got.Data != snapshot.StorageUnknown || !strings.Contains(got.DataDetail, "ConfigMap settings") {
 		t.Errorf("%v, %s", got.Data, got.DataDetail)
 	}
 }
@@ -222,18 +222,18 @@ func TestUnreadableVariablesMaySetTheDataDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		from corev1.EnvFromSource
 		args []string
-		want guard.Storage
+		want snapshot.Storage
 	}{
-		"a Secret":                            {secret, nil, guard.StorageUnknown},
-		"a ConfigMap that was not found":      {missing, nil, guard.StorageUnknown},
-		"a ConfigMap that need not exist":     {optional, nil, guard.Persistent},
-		"variables with another prefix":       {backup, nil, guard.Persistent},
-		"the template has the data directory": {secret, []string{"--data-dir=/var/lib/etcd/d"}, guard.Persistent},
+		"a Secret":                            {secret, nil, snapshot.StorageUnknown},
+		"a ConfigMap that was not found":      {missing, nil, snapshot.StorageUnknown},
+		"a ConfigMap that need not exist":     {optional, nil, snapshot.Persistent},
+		"variables with another prefix":       {backup, nil, snapshot.Persistent},
+		"the template has the data directory": {secret, []string{"--data-dir=/var/lib/etcd/d"}, snapshot.Persistent},
 	} {
 		set := etcdSet(3)
 		etcd := &set.Spec.Template.Spec.Containers[0]
 		etcd.Image, etcd.Command, etcd.Args, etcd.EnvFrom = "quay.io/coreos/etcd:v3.5.21", []string{"etcd"}, c.args, []corev1.EnvFromSource{c.from}
-		if got := Template(set, NoConfigMaps); got.Data != c.want || c.want != guard.Persistent && !strings.Contains(got.DataDetail, "settings") {
+		if got := Template(set, NoConfigMaps); got.Data != c.want || c.want != snapshot.Persistent && !strings.Contains(got.DataDetail, "settings") {
 			t.Errorf("%s: %v, %s", name, got.Data, got.DataDetail)
 		}
 	}

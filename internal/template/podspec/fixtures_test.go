@@ -1,5 +1,5 @@
 package podspec
 
-import "github.com/etcdroll/etcdroll/pkg/observe/observetest"
+import "github.com/etcdroll/etcdroll/internal/fixture"
 
-var etcdSet = observetest.StatefulSet
+var etcdSet = fixture.StatefulSet

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -28,7 +28,7 @@ func (m Member) Files() Files {
 		return Files{}
 	}
 	storage, _ := dataStorage(m.Set, m.Etcd)
-	f := Files{Known: true, Ephemeral: storage == guard.Ephemeral}
+	f := Files{Known: true, Ephemeral: storage == snapshot.Ephemeral}
 	if m.Etcd.dataDirSetting() == "" {
 		f.Where, f.Known = "a directory that etcdroll cannot see, with "+m.mountsThatKeepData(), false
 		return f

@@ -1,9 +1,9 @@
 package podspec
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import "github.com/etcdroll/etcdroll/internal/snapshot"
 
 // Risks are those of the member's template alone, without the hooks that running pods still have.
-func (m Member) Risks() []guard.Risk { return Template(m.Set, m.Pod.configMaps).Risks }
+func (m Member) Risks() []snapshot.Risk { return Template(m.Set, m.Pod.configMaps).Risks }
 
 // StopRisk says how the member may lose its data or its membership when its pod stops, or returns "".
 func (m Member) StopRisk() string {

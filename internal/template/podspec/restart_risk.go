@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -39,7 +39,7 @@ type containerScript struct {
 // scriptRisk is the risk of one script in one pod. It is either proven, and has a Kind, or the script cannot be read,
 // and it has a digest.
 type scriptRisk struct {
-	guard.Risk
+	snapshot.Risk
 	place        string // the script with the proven risk
 	overPodLimit *Start // set instead of all else if the script was not read at all
 }
@@ -59,8 +59,8 @@ func typicalPods(set *appsv1.StatefulSet, maps ConfigMaps) (pods []Start) {
 
 // sumUpRisks makes one risk of each kind and of each digest. An override waives a whole kind, so its risk names each
 // script. The proven risks come first.
-func sumUpRisks(found []scriptRisk) []guard.Risk {
-	var proven, unread []guard.Risk
+func sumUpRisks(found []scriptRisk) []snapshot.Risk {
+	var proven, unread []snapshot.Risk
 	named := map[string]bool{}
 	for _, r := range found {
 		key := r.Kind + "/" + r.place + r.Script
@@ -68,10 +68,10 @@ func sumUpRisks(found []scriptRisk) []guard.Risk {
 			continue
 		}
 		named[key] = true
-		switch i := slices.IndexFunc(proven, func(other guard.Risk) bool { return other.Kind == r.Kind }); {
+		switch i := slices.IndexFunc(proven, func(other snapshot.Risk) bool { return other.Kind == r.Kind }); {
 		case r.overPodLimit != nil:
-			unread = append(unread, guard.Risk{
-				Code: guard.CodeScriptUnreadable, What: cannotRead("all scripts of the pod", overPodLimit),
+			unread = append(unread, snapshot.Risk{
+				Code: snapshot.CodeScriptUnreadable, What: cannotRead("all scripts of the pod", overPodLimit),
 				Remedy: "use fewer or shorter scripts", Script: r.overPodLimit.digestOfAllScripts(),
 			})
 		case r.Kind == "":

@@ -13,7 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -24,7 +24,7 @@ func (pod Start) risksAtStart() (risks []scriptRisk) {
 	for s := range pod.scriptsAtRestart() {
 		for _, call := range s.Calls {
 			if harm := s.harmOf(call); harm != "" && !call.Conditional {
-				risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{
+				risks = append(risks, scriptRisk{place: s.name, Risk: snapshot.Risk{
 					Kind: kindStart, What: fmt.Sprintf("container %s %s at every start", s.container.Name, harm),
 					Remedy: "let it do this only if the data directory does not contain the subdirectory member/",
 				}})
@@ -36,8 +36,8 @@ func (pod Start) risksAtStart() (risks []scriptRisk) {
 		case overPodLimit:
 			risks = append(risks, scriptRisk{overPodLimit: &pod})
 		default:
-			risks = append(risks, scriptRisk{Risk: guard.Risk{
-				Code: guard.CodeScriptUnreadable, What: cannotRead(s.name, why),
+			risks = append(risks, scriptRisk{Risk: snapshot.Risk{
+				Code: snapshot.CodeScriptUnreadable, What: cannotRead(s.name, why),
 				Remedy: "correct or shorten the script, so that etcdroll can see whether it deletes the data or removes the member",
 				Script: pod.digestOfScript(s, nil),
 			}})
@@ -94,14 +94,14 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 	}
 	value, from := etcd.Setting("force-new-cluster")
 	if forced, _ := strconv.ParseBool(value); forced {
-		risks = append(risks, scriptRisk{Risk: guard.Risk{Kind: kindForceNewCluster, What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"}})
+		risks = append(risks, scriptRisk{Risk: snapshot.Risk{Kind: kindForceNewCluster, What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"}})
 	}
 	peers, from := etcd.Setting("initial-cluster")
 	if service, _ := etcd.Setting("discovery"); service != "" { // each member then announces its own address
 		peers, from = etcd.Setting("initial-advertise-peer-urls")
 	}
 	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress() {
-		risks = append(risks, scriptRisk{Risk: guard.Risk{
+		risks = append(risks, scriptRisk{Risk: snapshot.Risk{
 			Kind:   kindPeerAddress,
 			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", variable, from),
 			Remedy: "use the DNS names of the pods, also in etcd's member list (" + runbook.Address + "change-a-peer-url)",

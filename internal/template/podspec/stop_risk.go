@@ -11,20 +11,20 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // RiskOfPod lists how a running pod would remove its member from the cluster, or delete its data,
 // when it stops. The pod may still have a hook that the template no longer has.
-func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []guard.Risk {
+func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []snapshot.Risk {
 	if pod == nil {
 		return nil
 	}
 	risks := sumUpRisks(OfPod(pod, maps).risksAtStop())
 	if len(risks) > 0 { // no template can remove an injected hook, so only its proven harm counts
 		own := sumUpRisks(OfPod(WithoutInjected(pod), maps).risksAtStop())
-		isUnread := func(r guard.Risk) bool { return r.Script != "" }
+		isUnread := func(r snapshot.Risk) bool { return r.Script != "" }
 		if !slices.ContainsFunc(own, isUnread) {
 			risks = slices.DeleteFunc(risks, isUnread)
 		}
@@ -73,7 +73,7 @@ func (pod Start) risksOfStopHandler(c *corev1.Container, etcd func() Process) []
 func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scriptRisk {
 	hook, name := c.Lifecycle.PreStop, "preStop of container "+c.Name
 	if get := hook.HTTPGet; get != nil && c == etcd().Container {
-		return []scriptRisk{{Risk: guard.Risk{
+		return []scriptRisk{{Risk: snapshot.Risk{
 			What: fmt.Sprintf("%s sends a request to port %s, and etcdroll cannot know whether this removes the member from the cluster",
 				name, get.Port.String()),
 			Remedy: checkStopScript,
@@ -93,7 +93,7 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") { // known to remove the member
 		for i := range risks {
 			risks[i].Remedy = replaceByHand + ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
-			risks[i].ChartValue = guard.Setting{Key: "removeMemberOnContainerTermination", Value: "false"}
+			risks[i].ChartValue = snapshot.Setting{Key: "removeMemberOnContainerTermination", Value: "false"}
 		}
 	}
 	return risks
@@ -128,7 +128,7 @@ func (pod Start) risksOfStopScript(s stopScript) (risks []scriptRisk) {
 			unread = cmp.Or(unread, cannotRead(s.name, call.Unread))
 		case harm != "" && len(risks) == 0:
 			what := fmt.Sprintf(s.sentence, harm)
-			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
+			risks = append(risks, scriptRisk{place: s.name, Risk: snapshot.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
 		case harm == "" && s.mayLeave(call) && s.container == s.etcd().Container:
 			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call, s.Calls[:i]))+
 				", and etcdroll cannot check whether this removes the member from the cluster")
@@ -140,7 +140,7 @@ func (pod Start) risksOfStopScript(s stopScript) (risks []scriptRisk) {
 	}
 	if unread != "" {
 		digest := pod.digestOfScript(s.containerScript, unknownPrograms)
-		risks = append(risks, scriptRisk{Risk: guard.Risk{What: unread, Remedy: checkStopScript, Script: digest}})
+		risks = append(risks, scriptRisk{Risk: snapshot.Risk{What: unread, Remedy: checkStopScript, Script: digest}})
 	}
 	return risks
 }

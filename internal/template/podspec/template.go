@@ -14,16 +14,16 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Template returns what the gates, the checks before each step, need to know about the pod
 // template.
-func Template(set *appsv1.StatefulSet, configMaps ConfigMaps) guard.Template {
+func Template(set *appsv1.StatefulSet, configMaps ConfigMaps) snapshot.Template {
 	pods := typicalPods(set, configMaps)
 	firstPod := pods[0]
 	grace := ptr.Deref(firstPod.spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
-	t := guard.Template{Grace: time.Duration(grace) * time.Second}
+	t := snapshot.Template{Grace: time.Duration(grace) * time.Second}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
 	var atStop, atStart []scriptRisk
@@ -50,7 +50,7 @@ func Template(set *appsv1.StatefulSet, configMaps ConfigMaps) guard.Template {
 	// A second member in another container has data of its own, which must be persistent too. An etcd that
 	// listens on loopback only is a helper and not a member.
 	for _, other := range processes {
-		if other.Container != etcd.Container && !other.ListensOnLoopbackOnly() && t.Data == guard.Persistent {
+		if other.Container != etcd.Container && !other.ListensOnLoopbackOnly() && t.Data == snapshot.Persistent {
 			t.Data, t.DataDetail = dataStorage(set, other)
 			t.DataDetail = "container " + other.Container.Name + " also runs etcd: " + t.DataDetail
 		}
@@ -61,7 +61,7 @@ func Template(set *appsv1.StatefulSet, configMaps ConfigMaps) guard.Template {
 
 // imageVersion is "" if the image names no version of etcd.
 func imageVersion(image string) string {
-	if v := guard.Version(release.ImageOf(image).Version); v.Known() {
+	if v := snapshot.Version(release.ImageOf(image).Version); v.Known() {
 		return v.String()
 	}
 	return ""

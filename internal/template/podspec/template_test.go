@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -19,8 +19,8 @@ func TestTheTemplateShowsDataVersionQuotaAndFlags(t *testing.T) {
 	set := etcdSet(3)
 	c := &set.Spec.Template.Spec.Containers[0]
 	c.Args = append(c.Args, "--experimental-initial-corrupt-check", "-quota-backend-bytes", "8589934592")
-	want := guard.Template{
-		Data: guard.Persistent, Grace: 30 * time.Second, Version: "3.6.16", QuotaBytes: 8 << 30,
+	want := snapshot.Template{
+		Data: snapshot.Persistent, Grace: 30 * time.Second, Version: "3.6.16", QuotaBytes: 8 << 30,
 		Flags: []string{"data-dir", "experimental-initial-corrupt-check", "listen-client-urls", "quota-backend-bytes"},
 	}
 	got := Template(set, NoConfigMaps)
@@ -54,75 +54,75 @@ func TestDataThatARestartLosesIsNotPersistent(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*appsv1.StatefulSet)
-		want   guard.Storage
+		want   snapshot.Storage
 	}{
-		"claim template":    {func(*appsv1.StatefulSet) {}, guard.Persistent},
-		"named claim":       {volume(corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}), guard.Persistent},
-		"emptyDir":          {volume(corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}), guard.Ephemeral},
-		"ephemeral claim":   {volume(corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}), guard.Ephemeral},
-		"host path":         {volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}}), guard.StorageUnknown},
-		"next to the mount": {args("--data-dir=/var/lib/etcd2"), guard.Ephemeral},
+		"claim template":    {func(*appsv1.StatefulSet) {}, snapshot.Persistent},
+		"named claim":       {volume(corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}), snapshot.Persistent},
+		"emptyDir":          {volume(corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}), snapshot.Ephemeral},
+		"ephemeral claim":   {volume(corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}), snapshot.Ephemeral},
+		"host path":         {volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}}), snapshot.StorageUnknown},
+		"next to the mount": {args("--data-dir=/var/lib/etcd2"), snapshot.Ephemeral},
 		"host path, and a configuration file of the image": {func(s *appsv1.StatefulSet) {
 			volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}})(s)
 			args("--config-file=/etcd.conf")(s)
-		}, guard.StorageUnknown},
-		"in the working directory of an unknown image": {args("--name=x"), guard.StorageUnknown},
+		}, snapshot.StorageUnknown},
+		"in the working directory of an unknown image": {args("--name=x"), snapshot.StorageUnknown},
 		"in the working directory of the official image": {func(s *appsv1.StatefulSet) {
 			args("--name=x")(s)
 			s.Spec.Template.Spec.Containers[0].Image = "quay.io/coreos/etcd:v3.5.21"
-		}, guard.Persistent},
+		}, snapshot.Persistent},
 		"without any flag, in the official image": {func(s *appsv1.StatefulSet) {
 			c := &s.Spec.Template.Spec.Containers[0]
 			c.Image, c.Command, c.Args = "quay.io/coreos/etcd:v3.5.21", nil, nil
-		}, guard.Persistent},
+		}, snapshot.Persistent},
 		"in the default directory of a known image": {func(s *appsv1.StatefulSet) {
 			c := &s.Spec.Template.Spec.Containers[0]
 			c.Image, c.Command, c.Args, c.VolumeMounts[0].MountPath = "docker.io/bitnamilegacy/etcd:3.6.4", nil, nil, "/bitnami/etcd"
-		}, guard.Persistent},
-		"below a directory with the name of the node": {args("--data-dir=/var/lib/etcd/$(NODE)"), guard.Persistent},
-		"in an unknown directory":                     {args("--data-dir=$(DIR)/etcd"), guard.StorageUnknown},
+		}, snapshot.Persistent},
+		"below a directory with the name of the node": {args("--data-dir=/var/lib/etcd/$(NODE)"), snapshot.Persistent},
+		"in an unknown directory":                     {args("--data-dir=$(DIR)/etcd"), snapshot.StorageUnknown},
 		"in the working directory of the template": {func(s *appsv1.StatefulSet) {
 			args("--name=x")(s)
 			s.Spec.Template.Spec.Containers[0].WorkingDir = "/var/lib/etcd"
-		}, guard.Persistent},
+		}, snapshot.Persistent},
 		"in the directory to which a script has changed": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", "cd /tmp && exec etcd"}
 			s.Spec.Template.Spec.Containers[0].Args = nil
-		}, guard.Ephemeral},
-		"below the name of the pod":                   {inDirectoryOf("metadata.name"), guard.Persistent},
-		"below the address of the pod, which changes": {inDirectoryOf("status.podIP"), guard.Ephemeral},
+		}, snapshot.Ephemeral},
+		"below the name of the pod":                   {inDirectoryOf("metadata.name"), snapshot.Persistent},
+		"below the address of the pod, which changes": {inDirectoryOf("status.podIP"), snapshot.Ephemeral},
 		"below the time of the start": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", "exec etcd --data-dir=/var/lib/etcd/$(date +%s)"}
-		}, guard.Ephemeral},
+		}, snapshot.Ephemeral},
 		"below the time of the start, with the address of the node": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.HostNetwork = true
 			s.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", "exec etcd --data-dir=/var/lib/etcd/$(date +%s)"}
-		}, guard.Ephemeral},
+		}, snapshot.Ephemeral},
 		"below the address of the node": {func(s *appsv1.StatefulSet) {
 			inDirectoryOf("status.podIP")(s)
 			s.Spec.Template.Spec.HostNetwork = true
-		}, guard.Persistent},
+		}, snapshot.Persistent},
 		"mounted below the UID of the pod": {func(s *appsv1.StatefulSet) {
 			inDirectoryOf("metadata.uid")(s)
 			args("--data-dir=/var/lib/etcd")(s)
 			s.Spec.Template.Spec.Containers[0].VolumeMounts[0].SubPathExpr = "$(FIELD)"
-		}, guard.Ephemeral},
+		}, snapshot.Ephemeral},
 		"a second member in the pod": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers = append(s.Spec.Template.Spec.Containers, corev1.Container{Name: "events", Command: []string{"etcd", "--data-dir=/events", "--listen-client-urls=http://0.0.0.0:4001"}})
-		}, guard.Ephemeral},
-		"write-ahead log on no volume": {args("--data-dir=/var/lib/etcd", "--wal-dir=/wal"), guard.Ephemeral},
+		}, snapshot.Ephemeral},
+		"write-ahead log on no volume": {args("--data-dir=/var/lib/etcd", "--wal-dir=/wal"), snapshot.Ephemeral},
 		"from the environment": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers[0].Args = nil
 			s.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "BASE", Value: "/var/lib"}, {Name: "ETCD_DATA_DIR", Value: "$(BASE)/etcd/data"}}
-		}, guard.Persistent},
+		}, snapshot.Persistent},
 		"deepest mount wins": {func(s *appsv1.StatefulSet) {
 			c := &s.Spec.Template.Spec.Containers[0]
 			c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "scratch", MountPath: "/var/lib/etcd/data/"})
 			s.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
-		}, guard.Ephemeral},
+		}, snapshot.Ephemeral},
 		"no container runs etcd": {func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers = []corev1.Container{{Name: "a"}, {Name: "b"}}
-		}, guard.StorageUnknown},
+		}, snapshot.StorageUnknown},
 	} {
 		set := etcdSet(3)
 		c.change(set)
@@ -387,7 +387,7 @@ func TestAnArgumentThatTheShellTakesForAProgramIsNotNamed(t *testing.T) {
 }
 
 // firstRisk is "" for a template without a risk.
-func firstRisk(t guard.Template) string {
+func firstRisk(t snapshot.Template) string {
 	if len(t.Risks) == 0 {
 		return ""
 	}

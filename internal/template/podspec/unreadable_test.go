@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -78,16 +78,16 @@ func file(name, text string) change {
 	return func(_ *corev1.PodSpec, files map[string]string) { files[name] = text }
 }
 
-func risksWith(changes ...change) []guard.Risk { return Template(setWith(changes...)).Risks }
+func risksWith(changes ...change) []snapshot.Risk { return Template(setWith(changes...)).Risks }
 
 // labels describes each risk by its kind if it is proven, and otherwise by its code.
-func labels(risks []guard.Risk) (list []string) {
+func labels(risks []snapshot.Risk) (list []string) {
 	for _, r := range risks {
 		switch {
 		case r.Script == "":
 			list = append(list, r.Kind)
 		case r.Code == "":
-			list = append(list, string(guard.CodeRestartRisk))
+			list = append(list, string(snapshot.CodeRestartRisk))
 		default:
 			list = append(list, string(r.Code))
 		}
@@ -96,7 +96,7 @@ func labels(risks []guard.Risk) (list []string) {
 }
 
 func TestEachRiskIsReported(t *testing.T) {
-	const unreadable, unreadableAtStop = string(guard.CodeScriptUnreadable), string(guard.CodeRestartRisk)
+	const unreadable, unreadableAtStop = string(snapshot.CodeScriptUnreadable), string(snapshot.CodeRestartRisk)
 	postStart := inEtcd(func(c *corev1.Container) {
 		c.Lifecycle = &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: sh(noShell)}}}
 	})
@@ -143,14 +143,14 @@ func TestEachRiskIsReported(t *testing.T) {
 
 func TestTheLimitIsWhyTheSettingsAreNotKnown(t *testing.T) {
 	got := Template(setWith(start(tooManySteps + startEtcd)))
-	if got.Data != guard.StorageUnknown || !golden.Matches(t, "", got.DataDetail) {
+	if got.Data != snapshot.StorageUnknown || !golden.Matches(t, "", got.DataDetail) {
 		t.Errorf("got %v: %s", got.Data, got.DataDetail)
 	}
 }
 
 func TestTheMessageNamesTheAddressOfThePod(t *testing.T) {
 	got := Template(setWith(start(startEtcd + "/`hostname -i`")))
-	if got.Data != guard.Ephemeral || !golden.Matches(t, "", got.DataDetail) {
+	if got.Data != snapshot.Ephemeral || !golden.Matches(t, "", got.DataDetail) {
 		t.Errorf("got %v: %s", got.Data, got.DataDetail)
 	}
 }
@@ -160,7 +160,7 @@ func TestManyConditionsAreReadToTheirEnd(t *testing.T) {
 	for i := range 1600 {
 		fmt.Fprintf(&text, "if t %d; then export V%d=1; fi\n", i, i)
 	}
-	if got := Template(setWith(start(text.String() + startEtcd))); got.Data != guard.Persistent || len(got.Risks) > 0 {
+	if got := Template(setWith(start(text.String() + startEtcd))); got.Data != snapshot.Persistent || len(got.Risks) > 0 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -234,7 +234,7 @@ func TestADigestCoversExactlyItsScript(t *testing.T) {
 		}
 		set, maps := setWith(c.base...)
 		running := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "etcd-1"}, Spec: set.Spec.Template.Spec}
-		risks, isAtStart := RiskOfPod(running, maps), risksWith(c.base...)[0].Code == guard.CodeScriptUnreadable
+		risks, isAtStart := RiskOfPod(running, maps), risksWith(c.base...)[0].Code == snapshot.CodeScriptUnreadable
 		if isAtStart && len(risks) > 0 || !isAtStart && (len(risks) != 1 || risks[0].Script != want) {
 			t.Errorf("%s: the running pod has %+v", name, risks)
 		}

@@ -29,9 +29,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Facts are what the rehearsal for one member depends on.
@@ -39,7 +39,7 @@ type Facts struct {
 	Set        *appsv1.StatefulSet
 	Index      int                       // of the member, from 0
 	Pod        *corev1.Pod               // of the member now; it may be terminating or have no node
-	Running    guard.Version             // of the member in Pod
+	Running    snapshot.Version          // of the member in Pod
 	Node       *corev1.Node              // of Pod; nil if it cannot be read
 	Volumes    []corev1.PersistentVolume // of Pod; nil if they cannot be read
 	ConfigMaps podspec.ConfigMaps
@@ -49,7 +49,7 @@ type Facts struct {
 	// Keys reads a Secret or a ConfigMap. It is false for one that is missing or may not be read, and so is a nil function.
 	Keys func(kind, name string) (keys []string, exists bool)
 
-	Earlier         roll.Trial    // from the last Job for this template
+	Earlier         rollout.Trial // from the last Job for this template
 	Patience        time.Duration // how long etcd may take to serve
 	ConfigMapEdited bool          // one of Pod, since it was created
 

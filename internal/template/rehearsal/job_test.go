@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func parse[T any](t testing.TB, text string) (value T) {
@@ -35,14 +35,14 @@ func factsOf(t testing.TB, podSpec string) Facts {
 	node := parse[corev1.Node](t, `{metadata: {name: own, labels: {pool: blue, topology.kubernetes.io/zone: a}},
 		status: {allocatable: {cpu: 4, memory: 8Gi, example.com/card: 1}}}`)
 	return Facts{Set: &set, Index: 1, Pod: pod, Node: &node, Volumes: []corev1.PersistentVolume{},
-		Earlier: roll.Trial{Stage: StageServed}, Patience: time.Minute}
+		Earlier: rollout.Trial{Stage: StageServed}, Patience: time.Minute}
 }
 
 // firstFactsOf are those for the first Job of a rollout.
 func firstFactsOf(t testing.TB, podSpec string) Facts {
 	t.Helper()
 	f := factsOf(t, podSpec)
-	f.Earlier = roll.Trial{}
+	f.Earlier = rollout.Trial{}
 	return f
 }
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // State is how far the Job of a rehearsal has come.
@@ -44,8 +44,8 @@ type Evidence struct {
 	Pods     []corev1.Pod
 	Events   []corev1.Event // the Warnings about the Job or its pod
 	Now      time.Time
-	Earlier  roll.Trial // as in Facts
-	Editable bool       // etcd's settings can change without a new template
+	Earlier  rollout.Trial // as in Facts
+	Editable bool          // etcd's settings can change without a new template
 	Origins  Origins
 
 	Member *corev1.Pod  // as it is now; nil if it is missing
@@ -55,10 +55,10 @@ type Evidence struct {
 // Result is what the evidence says.
 type Result struct {
 	State State
-	Words string     // of Kubernetes or etcd. With Passed, it is empty or says what else was not checked
-	Flaw  bool       // the cause is the template, and not for example a node, a quota or a webhook that is down
-	Final bool       // each further Job would fail too. An image that is missing may still be pushed
-	Trial roll.Trial // for the next Job
+	Words string        // of Kubernetes or etcd. With Passed, it is empty or says what else was not checked
+	Flaw  bool          // the cause is the template, and not for example a node, a quota or a webhook that is down
+	Final bool          // each further Job would fail too. An image that is missing may still be pushed
+	Trial rollout.Trial // for the next Job
 
 	check *check // of the trial, if that has failed
 	place string // for the next Job, if this one has found none

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // inZoneA describes a member on the pool blue, whose volume is in zone a.
@@ -146,7 +146,7 @@ func TestTheControlForAMemberWithoutANodeFitsWhereTheNewTemplateDoes(t *testing.
 	isPending(&f)
 	selectsGreen(&f)
 	f.Pod.Spec.Containers[0].Resources.Requests = parse[corev1.ResourceList](t, "cpu: 64")
-	f.Earlier = roll.Trial{Stage: stageControl, Check: "start"}
+	f.Earlier = rollout.Trial{Stage: stageControl, Check: "start"}
 	pod := &jobOf(f).Spec.Template
 	sum := requestsOf(&pod.Spec)
 	if got := fmt.Sprint(nodesFor(t, &pod.Spec), sum.Cpu()); got != "[green-a] 2" || !trialIn(pod).IsControl {

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // judgeTrial reads the checks, once the rest of the pod has passed. A failure has the name of its check.
@@ -158,7 +158,7 @@ func (r *reading) conclude(result Result) Result {
 func (r *reading) concludeTrial(result Result) Result {
 	switch next := &result.Trial; {
 	case result.State == Passed:
-		*next = roll.Trial{Stage: stagePassed, Bounds: next.Bounds}
+		*next = rollout.Trial{Stage: stagePassed, Bounds: next.Bounds}
 		if r.trial.named(string(checkStart)) != nil {
 			next.Stage = StageServed
 		}
@@ -195,12 +195,12 @@ func (r *reading) concludeControl(result Result) Result {
 }
 
 // refusal makes a verdict of the failure. It stays in the Trial until another trial has passed.
-func refusal(t roll.Trial, remark string) Result {
+func refusal(t rollout.Trial, remark string) Result {
 	t.Stage = stageDue
 	return Result{State: Failed, Words: t.Failure + remark, Final: t.Final, Flaw: true, Trial: t}
 }
 
-func withoutTrial(t roll.Trial, why string) Result {
+func withoutTrial(t rollout.Trial, why string) Result {
 	t.Stage, t.LeftOut = stageLeftOut, why
 	return Result{State: Undecided, Words: why, Trial: t}
 }

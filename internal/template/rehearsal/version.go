@@ -10,8 +10,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // What etcd --version prints is only in the pod's log, which etcdroll may not read. An error is in the pod's status. So
@@ -41,7 +41,7 @@ func versionIn(c *corev1.Container, s corev1.ContainerState) string {
 	}
 	for _, m := range markers {
 		if errorIn(s.Terminated.Message) == "flag provided but not defined: -"+m.Flag {
-			return guard.Version{Major: 3, Minor: m.GoneIn}.MajorMinor()
+			return snapshot.Version{Major: 3, Minor: m.GoneIn}.MajorMinor()
 		}
 	}
 	return ""

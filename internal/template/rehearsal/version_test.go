@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // etcd rejects only the first flag that it lacks, so a later release's marker must come before these.
@@ -29,7 +29,7 @@ func TestARejectedMarkerIsAVersionAndNoFailure(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := factsOf(t, `{containers: [{name: etcd, image: "etcd:`+c.tag+`", command: [etcd, `+c.flag+`]}]}`)
-			facts.Running = guard.ParseVersion(c.running)
+			facts.Running = snapshot.ParseVersion(c.running)
 			job, pods := jobOf(facts), podWith(t, "own", statuses(pulled, pulled))
 			pods[0].Status.ContainerStatuses[2].State.Terminated = &corev1.ContainerStateTerminated{
 				ExitCode: 2, Message: "flag provided but not defined: -" + c.rejected + "\nUsage:\n"}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -23,7 +23,7 @@ func (c *comparison) advertisedURLs() {
 	case c.old.Value(advertiseClientFlag) == podspec.Value{}: // the running pod may have the same flaw
 		c.warn("a new pod %s%s", flaw, why)
 	default:
-		c.conflict(guard.CodeClientURLInvalid, "", "the new %s %s%s", c.pod(), flaw, why)
+		c.conflict(snapshot.CodeClientURLInvalid, "", "the new %s %s%s", c.pod(), flaw, why)
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 )
 
 // Nine members make hundreds of handshakes with a few certificates. So each is parsed and verified only once.
@@ -30,6 +30,6 @@ func (c *Cluster) certificatesIn(f file) []*x509.Certificate {
 func (c *Cluster) verifyChain(chain, trusted []*x509.Certificate) error {
 	key := fmt.Sprint(chain, trusted) // their addresses; a fingerprint would be the same for a CA and its renewal
 	return once(&c.verified, key, func() error {
-		return credentials.VerifyChain(chain, credentials.PoolOf(trusted), c.Now.Add(time.Second), x509.ExtKeyUsageAny)
+		return certificates.VerifyChain(chain, certificates.PoolOf(trusted), c.Now.Add(time.Second), x509.ExtKeyUsageAny)
 	})
 }

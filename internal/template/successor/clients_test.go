@@ -12,10 +12,12 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -138,7 +140,7 @@ func TestServicesAreListedOnceAndOnlyIfThePodLosesSomething(t *testing.T) {
 	c.expectNote("chart value services")
 
 	c.Fails["list services"] = []error{errors.New("timeout")}
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: time.Now}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return c.Cluster }, Clock: time.Now}
 	if _, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{}); err == nil {
 		t.Errorf("after a timeout: %s", d)
 	}
@@ -146,15 +148,15 @@ func TestServicesAreListedOnceAndOnlyIfThePodLosesSomething(t *testing.T) {
 
 func TestAServiceHoldsNeitherARepairNorAnOverriddenChange(t *testing.T) {
 	c := newChange(t, nil, nil).withService("clients", byLabel)
-	c.StatefulSet.Annotations[events.AnnotationOverride] = "gate=ChangeSafe,finding=ServiceLosesPod/clients,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=unused"
+	c.StatefulSet.Annotations[keys.AnnotationOverride] = "gate=ChangeSafe,finding=ServiceLosesPod/clients,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=unused"
 	c.expect()
 
 	c = newChange(t, nil, nil).withService("clients", byLabel)
 	broken := &c.Pods["etcd-2"].Status
 	broken.Conditions[0].Status = corev1.ConditionFalse
 	broken.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
-	*c.Members[2], c.MayDelete = observetest.Unreachable(), true
-	c.StatefulSet.Status.CurrentRevision = observetest.NewRevision
+	*c.Members[2], c.MayDelete = fixture.Unreachable(), true
+	c.StatefulSet.Status.CurrentRevision = fixture.NewRevision
 	c.expect()
 }
 
@@ -213,7 +215,7 @@ func TestAnAdvertisedURLMustStayAnAddress(t *testing.T) {
 	})
 	t.Run("the way back to such a flaw", func(t *testing.T) {
 		c := newChange(t, url("http://0.0.0.0:2379"), nil)
-		c.StatefulSet.Status.UpdateRevision, c.Pods["etcd-2"].Labels[events.PodRevisionLabel] = observetest.OldRevision, observetest.NewRevision
+		c.StatefulSet.Status.UpdateRevision, c.Pods["etcd-2"].Labels[keys.PodRevisionLabel] = fixture.OldRevision, fixture.NewRevision
 		good(&c.Pods["etcd-2"].Spec)
 		c.expect()
 	})

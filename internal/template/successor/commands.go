@@ -10,8 +10,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file checks what the user's own commands need. No rehearsal runs them, and a liveness probe may fail only when
@@ -19,7 +19,7 @@ import (
 
 // obstacle is why a command could not use a file.
 type obstacle struct {
-	code    guard.Code
+	code    snapshot.Code
 	what    string // continues "needs FILE, "
 	safeWay string
 	doubt   string // why the command may work all the same
@@ -81,7 +81,7 @@ func (c *comparison) tools(old, next *corev1.Container) {
 		case line.MayFail():
 			c.warn("the %s of container %s may have no effect, because image %s lacks %s", line.Field, next.Name, next.Image, tool)
 		default:
-			c.conflict(guard.CodeCommandCannotRun, missingProgram, "the %s of container %s in the new %s needs %s, and image %s has no shell or tools",
+			c.conflict(snapshot.CodeCommandCannotRun, missingProgram, "the %s of container %s in the new %s needs %s, and image %s has no shell or tools",
 				line.Field, next.Name, c.pod(), tool, next.Image)
 			c.latest().SafeWay = "run etcd and etcdctl without a shell, in the command, the probes and the hooks; " +
 				"Kubernetes expands $(NAME) in a command. Or use an image that has " + tool
@@ -120,7 +120,7 @@ func (c *comparison) program(old, next *corev1.Container) {
 	case worksAlready:
 	case runsFirst:
 		flag, _, _ := strings.Cut(next.Args[0], "=")
-		c.conflict(guard.CodeCommandCannotRun, "args",
+		c.conflict(snapshot.CodeCommandCannotRun, "args",
 			"container %s of the new %s has no command, and its image would take %s for the program", next.Name, c.pod(), flag)
 		c.latest().SafeWay = "give the container command: [etcd]"
 	case old != nil && len(old.Command) > 0:
@@ -150,18 +150,18 @@ func (c *comparison) obstacleTo(need podspec.Need, old, next *corev1.Container) 
 // faultOf is for a path on a volume, which hides whatever the image has there.
 func faultOf(supply podspec.Supply, need podspec.Need, objects Objects) obstacle {
 	if supply.IsLeftOut {
-		return obstacle{code: guard.CodeFileMissing, what: "and volume " + supply.Volume + " has no such file"}
+		return obstacle{code: snapshot.CodeFileMissing, what: "and volume " + supply.Volume + " has no such file"}
 	}
 	if supply.Key == (podspec.KeyRef{}) {
 		return obstacle{}
 	}
 	object := objects.Get(supply.Key.Kind, supply.Key.Name)
 	switch _, hasKey := object.Data[supply.Key.Key]; {
-	case object.Exists == guard.Yes && !hasKey:
-		return obstacle{code: guard.CodeFileMissing, mayEnd: true,
+	case object.Exists == snapshot.Yes && !hasKey:
+		return obstacle{code: snapshot.CodeFileMissing, mayEnd: true,
 			what: fmt.Sprintf("and %s does not exist", supply.Key), safeWay: "add that key, or correct the path"}
 	case need.Runs && supply.NotExecutable:
-		return obstacle{code: guard.CodeCommandCannotRun,
+		return obstacle{code: snapshot.CodeCommandCannotRun,
 			what:    fmt.Sprintf("which its user cannot execute with the mode %#o", supply.Mode),
 			safeWay: "give volume " + supply.Volume + " defaultMode: 0555, or start the file with a shell"}
 	}
@@ -173,7 +173,7 @@ func (c *comparison) lostMount(need podspec.Need, old, next *corev1.Container) o
 	if old == nil || podspec.IsOfServiceAccount(need.Path) || podspec.ComesWithImage(next, need.Path) {
 		return obstacle{}
 	}
-	found, volume := obstacle{code: guard.CodeFileMissing}, ""
+	found, volume := obstacle{code: snapshot.CodeFileMissing}, ""
 	if before := c.old.SupplyOf(old, need.Path); before.IsFilled && !before.IsLeftOut {
 		volume = before.Volume
 	} else if volume = c.volumeOfNamesake(need, old, next); volume == "" {

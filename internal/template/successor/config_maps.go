@@ -7,8 +7,8 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // A ConfigMap may be edited or pruned while a member runs with its old content. These keys of Start.Settings hold digests
@@ -26,7 +26,7 @@ func digest(value any) string {
 // prunedConfigMap names a ConfigMap that is gone, if the member's settings cannot be read.
 func (c *Cluster) prunedConfigMap(m podspec.Member) string {
 	for _, name := range podspec.UsedObjects("ConfigMap", m.Spec()) {
-		if !m.IsExact() && c.Present.ConfigMaps[name] == nil && c.Present.Get("ConfigMap", name).Exists == guard.No {
+		if !m.IsExact() && c.Present.ConfigMaps[name] == nil && c.Present.Get("ConfigMap", name).Exists == snapshot.No {
 			return name
 		}
 	}

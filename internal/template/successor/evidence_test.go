@@ -10,15 +10,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // runs lets all pods and the template run this version, and finishes that rollout.
-func (c change) runs(version string, snapshot guard.Answer, edits ...edit) {
+func (c change) runs(version string, snapshot snapshot.Answer, edits ...edit) {
 	c.t.Helper()
 	spec := &c.StatefulSet.Spec.Template.Spec
 	all(append(edits, image("x/etcd:v"+version))...)(spec)
@@ -40,21 +41,21 @@ func (c change) then(edits ...edit) change {
 func TestAnUpgradeTo36WaitsUntilNoLogHasV2Requests(t *testing.T) {
 	to36 := all(image("x/etcd:v3.6.16"), flags("--enable-v2="))
 	c := newChange(t, nil, nil)
-	c.runs("3.5.35", guard.No)
+	c.runs("3.5.35", snapshot.No)
 	c.then(to36).expect()
-	c.runs("3.5.35", guard.Yes, flags("--enable-v2"))
+	c.runs("3.5.35", snapshot.Yes, flags("--enable-v2"))
 	c.then(to36).expect("V2Entries")
 	c.then(image("x/etcd:stable")).expect("VersionUnknown")
-	c.runs("3.5.35", guard.No)
+	c.runs("3.5.35", snapshot.No)
 	c.then(to36).expect("V2Entries")
-	c.runs("3.5.35", guard.Yes)
-	c.runs("3.5.35", guard.No) // a restart resets the count
+	c.runs("3.5.35", snapshot.Yes)
+	c.runs("3.5.35", snapshot.No) // a restart resets the count
 	c.then(to36).expect()
 }
 
 func TestAnUpgradeThatHasBegunDoesNotKeepAMemberWithTheV2API(t *testing.T) {
 	c := newChange(t, nil, nil)
-	c.runs("3.5.35", guard.No, flags("--enable-v2"))
+	c.runs("3.5.35", snapshot.No, flags("--enable-v2"))
 	c.Members[2].Version = "3.6.16"
 	c.then(image("x/etcd:v3.6.16"), flags("--enable-v2=")).expect()
 }
@@ -62,29 +63,29 @@ func TestAnUpgradeThatHasBegunDoesNotKeepAMemberWithTheV2API(t *testing.T) {
 func TestAnUpgradeTo37WaitsForASnapshotOfEachMemberThatHasRun35(t *testing.T) {
 	to37 := image("x/etcd:v3.7.3")
 	c := newChange(t, nil, nil)
-	c.runs("3.6.16", guard.No)
+	c.runs("3.6.16", snapshot.No)
 	c.then(to37).expect()
-	c.runs("3.5.35", guard.Yes)
-	c.runs("3.6.16", guard.No)
-	c.Members[1].MadeSnapshot, c.Members[2].MadeSnapshot = guard.Yes, guard.Yes
+	c.runs("3.5.35", snapshot.Yes)
+	c.runs("3.6.16", snapshot.No)
+	c.Members[1].MadeSnapshot, c.Members[2].MadeSnapshot = snapshot.Yes, snapshot.Yes
 	c.then(image("x/etcd:v3.7.4")).expect()
 	c.then(to37).expect("SnapshotNeeded")
-	c.Members[0].MadeSnapshot = guard.Yes
+	c.Members[0].MadeSnapshot = snapshot.Yes
 	c.expect()
 }
 
 func TestOnlyAMemberThatHasShownItsSnapshotsIsAskedForOne(t *testing.T) {
 	to36, to37 := all(image("x/etcd:v3.6.16"), flags("--enable-v2=")), image("x/etcd:v3.7.3")
 	c := newChange(t, nil, nil)
-	c.runs("3.5.35", guard.Unknown, flags("--enable-v2"))
+	c.runs("3.5.35", snapshot.Unknown, flags("--enable-v2"))
 	c.then(to36).expect("V2Entries")
-	c.runs("3.5.35", guard.Unknown)
+	c.runs("3.5.35", snapshot.Unknown)
 	c.then(to36).expect()
-	c.runs("3.6.16", guard.Unknown)
+	c.runs("3.6.16", snapshot.Unknown)
 	c.then(to37).expect()
 
-	c.runs("3.5.35", guard.No)
-	c.runs("3.6.16", guard.Unknown) // a lost answer
+	c.runs("3.5.35", snapshot.No)
+	c.runs("3.6.16", snapshot.Unknown) // a lost answer
 	c.then(to37).expect("SnapshotNeeded")
 }
 
@@ -94,7 +95,7 @@ func TestANewSecretThatCannotBeReadHoldsTheRolloutAndNoDrain(t *testing.T) {
 	c := newChange(t, all(secure, secretAt("/tls", "old")), secretAt("/tls", "new"))
 	c.Secrets["old"] = ca.secret(nil, ca)
 	c.forbid("get secret new")
-	if _, d := c.decide(roll.Intent{}); d.Reason != roll.ReasonCredentialsInvalid {
+	if _, d := c.decide(roll.Intent{}); d.Reason != rollout.ReasonCredentialsInvalid {
 		t.Errorf("the rollout: %s", d)
 	}
 	c.expectEviction("")
@@ -110,7 +111,7 @@ func TestATemplateThatCannotBeUsedHoldsTheRolloutAndNoDrain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newChange(t, nil, after)
 			c.forbid("get configmap hidden")
-			if _, d := c.decide(roll.Intent{}); d.Reason != roll.ReasonConfigInvalid {
+			if _, d := c.decide(roll.Intent{}); d.Reason != rollout.ReasonConfigInvalid {
 				t.Errorf("the rollout: %s", d)
 			}
 			c.expectEviction("")
@@ -123,19 +124,19 @@ func TestTheGatesUseTheVersionThatARehearsalHasFound(t *testing.T) {
 	found := func(target, version string) {
 		record := stored.Read(c.StatefulSet.Annotations).Record
 		record.Target, record.Done, record.Jobs.Version = target, false, version
-		c.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+		c.StatefulSet.Annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(record)
 	}
-	c.runs("3.5.35", guard.No)
+	c.runs("3.5.35", snapshot.No)
 	c.then(image("x/etcd:stable")).expect()
-	found(observetest.NewRevision, "3.7")
+	found(fixture.NewRevision, "3.7")
 	if _, d := c.decide(roll.Intent{}); !strings.Contains(d.Message, "3.5.35 to 3.7 skips a minor version; a rehearsal has found") {
 		t.Error(d)
 	}
 	c.expectEviction("")
 	found("etcd-earlier", "3.7")
 	c.expect()
-	c.runs("3.6.16", guard.No)
-	found(observetest.NewRevision, "3.7")
+	c.runs("3.6.16", snapshot.No)
+	found(fixture.NewRevision, "3.7")
 	c.then(image("x/etcd:stable")).expect("SnapshotNeeded")
 }
 
@@ -247,7 +248,7 @@ func TestARefusalNamesTheEditedConfigMap(t *testing.T) {
 	if d := c.expect("DataMoves"); !strings.Contains(d.Message, edited) {
 		t.Error(d)
 	}
-	*c.Members[2] = observetest.Unreachable()
+	*c.Members[2] = fixture.Unreachable()
 	if s, _ := c.decide(roll.Intent{}); !strings.Contains(s.Members[2].Detail, edited) {
 		t.Error(s.Members[2].Detail)
 	}
@@ -313,8 +314,8 @@ func TestASecondMemberWaitsUntilANewLivenessProbeCouldHaveKilledTheFirst(t *test
 			}
 		}))
 		c.expect()
-		c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[events.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, observetest.NewRevision
-		if _, d := c.decide(roll.Intent{}); (d.Reason == roll.ReasonCoolingDown) == isProven {
+		c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[keys.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, fixture.NewRevision
+		if _, d := c.decide(roll.Intent{}); (d.Reason == rollout.ReasonCoolingDown) == isProven {
 			t.Errorf("proven %t: %s", isProven, d)
 		}
 		c.Now = c.Now.Add(2 * time.Hour)

@@ -9,14 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // CheckFirstStart adds to the results of CompareNewMembers why a member would not start, or not become Ready. It runs
 // the usual checks against an etcd without any setting, so that each setting of the template counts as changed.
-func (c *Cluster) CheckFirstStart(results []guard.Successor) {
+func (c *Cluster) CheckFirstStart(results []snapshot.Successor) {
 	// No running pod shows whether admission adds a container, which may serve the port of a probe.
 	c.HasInjected = true
 	for i := range results {
@@ -25,7 +25,7 @@ func (c *Cluster) CheckFirstStart(results []guard.Successor) {
 			continue
 		}
 		plain := podspec.MemberOf(withoutSettings(c.Template, next.Etcd.Container), i, podspec.NoConfigMaps)
-		found, result := c.runChecks(i, plain, next, roll.Start{}), &results[i]
+		found, result := c.runChecks(i, plain, next, rollout.Start{}), &results[i]
 		for _, conflict := range found.Conflicts {
 			if preventsStart(conflict, next) {
 				result.Conflicts = append(result.Conflicts, conflict)
@@ -61,17 +61,17 @@ func withoutSettings(set *appsv1.StatefulSet, etcd *corev1.Container) *appsv1.St
 }
 
 // preventsStart is false for the conflicts with a stored state, which a new member lacks.
-func preventsStart(conflict guard.Conflict, m podspec.Member) bool {
+func preventsStart(conflict snapshot.Conflict, m podspec.Member) bool {
 	switch conflict.Code {
-	case guard.CodeFlagsInvalid:
+	case snapshot.CodeFlagsInvalid:
 		// Before 3.4, etcd may only log that a flag shadows a variable.
 		toleratesShadows := release.Lacks(m.Image().Version, release.RejectsShadowedVariables)
 		return !toleratesShadows || !slices.Contains(m.Etcd.Shadowed, conflict.Kind)
-	case guard.CodeDataNotWritable:
+	case snapshot.CodeDataNotWritable:
 		return conflict.Kind == "readOnly"
-	case guard.CodeCommandCannotRun:
+	case snapshot.CodeCommandCannotRun:
 		return conflict.Kind == "runAsNonRoot"
-	case guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing, guard.CodeMemoryTooLow:
+	case snapshot.CodeQuotaTooSmall, snapshot.CodeProbeCannotPass, snapshot.CodeObjectMissing, snapshot.CodeMemoryTooLow:
 		return true
 	}
 	return false

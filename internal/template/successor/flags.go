@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func isTrue(text string) bool {
@@ -22,10 +22,10 @@ func (c *comparison) dangerousFlags() {
 		c.value("force-new-cluster")
 	}
 	if text, changed, _ := c.value("unsafe-no-fsync"); changed && isTrue(text) {
-		c.conflict(guard.CodeDangerousFlag, "unsafe-no-fsync", "with --unsafe-no-fsync, the new %s would confirm writes that are not on its disk", c.pod())
+		c.conflict(snapshot.CodeDangerousFlag, "unsafe-no-fsync", "with --unsafe-no-fsync, the new %s would confirm writes that are not on its disk", c.pod())
 	}
 	if text, changed, _ := c.value("v2-deprecation"); changed && text == "write-only-drop-data" {
-		c.conflict(guard.CodeDangerousFlag, "v2-deprecation", "with --v2-deprecation=%s, the new %s would delete the data of the v2 API", text, c.pod())
+		c.conflict(snapshot.CodeDangerousFlag, "v2-deprecation", "with --v2-deprecation=%s, the new %s would delete the data of the v2 API", text, c.pod())
 	}
 }
 
@@ -33,7 +33,7 @@ func (c *comparison) dangerousFlags() {
 func (c *comparison) shadowedFlags() {
 	for _, flag := range c.next.Etcd.Shadowed {
 		if !slices.Contains(c.old.Etcd.Shadowed, flag) || c.next.IsExact() && !slices.Contains(c.next.WithoutConfigMaps().Etcd.Shadowed, flag) {
-			c.conflict(guard.CodeFlagsInvalid, flag, "etcd would not start in the new %s, because it has both --%s and %s", c.pod(), flag, podspec.VariableOf(flag))
+			c.conflict(snapshot.CodeFlagsInvalid, flag, "etcd would not start in the new %s, because it has both --%s and %s", c.pod(), flag, podspec.VariableOf(flag))
 		}
 	}
 }
@@ -58,13 +58,13 @@ func (c *comparison) heartbeat() {
 		return
 	}
 	if next.timeout > 0 && (5*next.heartbeat > next.timeout || next.timeout > 50000) {
-		c.conflict(guard.CodeFlagsInvalid, "election-timeout", "etcd would not start in the new %s: --election-timeout=%d must be at least five times --heartbeat-interval=%d, and at most 50000",
+		c.conflict(snapshot.CodeFlagsInvalid, "election-timeout", "etcd would not start in the new %s: --election-timeout=%d must be at least five times --heartbeat-interval=%d, and at most 50000",
 			c.pod(), next.timeout, next.heartbeat)
 		return
 	}
 	for _, mixed := range []raftTimes{{old.heartbeat, next.timeout}, {next.heartbeat, old.timeout}} {
 		if c.Set.Replicas > 1 && mixed.timeout > 0 && mixed.heartbeat >= mixed.timeout {
-			c.conflict(guard.CodeElectionsLikely, "", "during the rollout, a leader with --heartbeat-interval=%d would have followers with --election-timeout=%d", mixed.heartbeat, mixed.timeout)
+			c.conflict(snapshot.CodeElectionsLikely, "", "during the rollout, a leader with --heartbeat-interval=%d would have followers with --election-timeout=%d", mixed.heartbeat, mixed.timeout)
 		}
 	}
 }
@@ -82,8 +82,8 @@ func (c *comparison) hiddenSources() {
 	for _, source := range c.next.HiddenSources() {
 		changed := !slices.Contains(before, source)
 		if source.Secret == "" || !changed || c.maySetComparedFlag(source) {
-			c.unreadable(changed, guard.CodeValueUnknown, source.Secret, "which settings etcd gets from "+source.What)
-			c.markUnreadable(changed && source.Secret != "" && c.Future.Get("Secret", source.Secret).Exists == guard.Unknown)
+			c.unreadable(changed, snapshot.CodeValueUnknown, source.Secret, "which settings etcd gets from "+source.What)
+			c.markUnreadable(changed && source.Secret != "" && c.Future.Get("Secret", source.Secret).Exists == snapshot.Unknown)
 		}
 	}
 }
@@ -98,5 +98,5 @@ func (c *comparison) maySetComparedFlag(source podspec.HiddenSource) bool {
 			return true
 		}
 	}
-	return secret.Exists == guard.Unknown
+	return secret.Exists == snapshot.Unknown
 }

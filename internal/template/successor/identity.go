@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func (c *comparison) name() {
@@ -15,7 +15,7 @@ func (c *comparison) name() {
 	name = cmp.Or(name, "default")
 	entry := c.listed(c.index)
 	if known && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
-		c.conflictOver("name", guard.CodeNameChanges, "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
+		c.conflictOver("name", snapshot.CodeNameChanges, "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
 		if withoutSpace(name) == entry.Name {
 			c.latest().SafeWay = "remove the white space from the name. " + lineEndOfYAML
 		}
@@ -36,7 +36,7 @@ func (c *comparison) peerURLs() {
 		return
 	}
 	if listen := c.next.Value(listenFlag); !c.serves(listed) {
-		c.conflictOver(listenFlag, guard.CodePeerURLMismatch, "the others dial %s at the peer URL %s, and the new pod would listen on %s",
+		c.conflictOver(listenFlag, snapshot.CodePeerURLMismatch, "the others dial %s at the peer URL %s, and the new pod would listen on %s",
 			c.pod(), entry.URLs, cmp.Or(listen.Text, defaultPeers))
 		if isOnlyLocal(cmp.Or(listen.Text, defaultPeers)) {
 			c.latest().SafeWay = "give --" + listenFlag + " an address that other pods can reach, such as 0.0.0.0"
@@ -51,14 +51,14 @@ func (c *comparison) peerURLs() {
 	switch {
 	case !known, !changed, len(dropped) == 0:
 	case slices.ContainsFunc(dropped, isLost):
-		c.conflictOver(advertiseFlag, guard.CodePeerURLMismatch, "the member list has the peer URL %s for %s, and the new pod would advertise %s",
+		c.conflictOver(advertiseFlag, snapshot.CodePeerURLMismatch, "the member list has the peer URL %s for %s, and the new pod would advertise %s",
 			entry.URLs, c.pod(), cmp.Or(text, defaultPeers))
 	default:
 		c.warn("the member list keeps the peer URL %s for %s, because a restart does not change it; %s is another name of the same pod",
 			entry.URLs, c.pod(), text)
 	}
 	if c.old.Spec().HostNetwork != c.next.Spec().HostNetwork && net.ParseIP(listed[0].Host) != nil {
-		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and hostNetwork would change its address", c.pod(), entry.URLs)
+		c.conflict(snapshot.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and hostNetwork would change its address", c.pod(), entry.URLs)
 	}
 }
 
@@ -89,7 +89,7 @@ func (c *comparison) serves(listed []podspec.ClientURL) bool {
 	isUnclear := len(listeners) < len(strings.Split(next.Text, ",")) || slices.ContainsFunc(listeners, func(l podspec.ClientURL) bool { return l.Port == 0 })
 	switch before := podspec.ParseClientURLs(old.Text); {
 	case !next.Known && isUnclear && (next.Text != "" || old.Text == ""):
-		c.unreadable(old.Text != next.Text, guard.CodeValueUnknown, listenFlag, "--"+listenFlag)
+		c.unreadable(old.Text != next.Text, snapshot.CodeValueUnknown, listenFlag, "--"+listenFlag)
 		return true
 	case old == next:
 		return !c.mayBeEdited(listenFlag)

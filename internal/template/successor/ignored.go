@@ -9,8 +9,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // etcd does not start with a flag that it lacks. But it starts with such a variable, or such a key in its configuration
@@ -51,7 +51,7 @@ func writtenAs(flag string, from podspec.Origin) func(flag string) string {
 }
 
 // otherVersionsSetting is silent if the template has the successor too, or the setting only repeats etcd's default.
-func (c *comparison) otherVersionsSetting(target guard.Version, table etcdflags.Table, flag, value string, written func(string) string) {
+func (c *comparison) otherVersionsSetting(target snapshot.Version, table etcdflags.Table, flag, value string, written func(string) string) {
 	successor, exists := table.SuccessorOf(flag)
 	on, err := strconv.ParseBool(value)
 	isSwitch := err == nil && (successor.Value != "" || !exists || table.IsBool(successor.Flag))

@@ -6,9 +6,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -98,13 +98,13 @@ func TestTheUserOfANewImageMustBeAbleToOpenTheFiles(t *testing.T) {
 				c.Volumes["data-"+name] = parsed[corev1.PersistentVolumeSpec](t, test.volume)
 				pod.Status.ContainerStatuses[0].User = &corev1.ContainerUser{Linux: &corev1.LinuxContainerUser{}}
 			}
-			record, err := stored.EncodeRecord(roll.Record{
-				UID: string(c.StatefulSet.UID), Target: c.StatefulSet.Status.UpdateRevision, Jobs: roll.Jobs{Trial: roll.Trial{User: test.rehearsed}},
+			record, err := stored.EncodeRecord(rollout.Record{
+				UID: string(c.StatefulSet.UID), Target: c.StatefulSet.Status.UpdateRevision, Jobs: rollout.Jobs{Trial: rollout.Trial{User: test.rehearsed}},
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.StatefulSet.Annotations[events.AnnotationRollout] = record
+			c.StatefulSet.Annotations[keys.AnnotationRollout] = record
 			if !test.refused {
 				c.expectNote(test.words)
 			} else if d := c.expect("DataNotWritable/runAsUser"); !strings.Contains(d.Message, test.words) {

@@ -8,27 +8,27 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // One mistake can take many flags from etcd although the template still has them. Each check then reports its own flag,
 // with a remedy for a change that nobody has meant. This file names the mistake. It adds no conflict, and removes none.
 
 // flagsBehind matches the flags whose loss can cause a conflict with this code.
-var flagsBehind = map[guard.Code]*regexp.Regexp{
-	guard.CodeDataMoves:              regexp.MustCompile(`^(data-dir|wal-dir|name)$`),
-	guard.CodeDataNotWritable:        regexp.MustCompile(`^(data|wal)-dir$`),
-	guard.CodeNameChanges:            regexp.MustCompile(`^name$`),
-	guard.CodePeerURLMismatch:        regexp.MustCompile(`-peer-urls$`),
-	guard.CodePeerCertificateInvalid: regexp.MustCompile(`^peer-`),
-	guard.CodePeerCertificateUnknown: regexp.MustCompile(`^peer-`),
-	guard.CodePeerNotTrusted:         regexp.MustCompile(`^peer-`),
-	guard.CodeQuotaTooSmall:          regexp.MustCompile(`^quota-`),
-	guard.CodeElectionsLikely:        regexp.MustCompile(`^(heartbeat|election)-`),
-	guard.CodeProbeCannotPass:        regexp.MustCompile(`^listen-`),
-	guard.CodeServiceLosesPod:        regexp.MustCompile(`^listen-`),
-	guard.CodeClientURLInvalid:       regexp.MustCompile(`-client-urls$`),
+var flagsBehind = map[snapshot.Code]*regexp.Regexp{
+	snapshot.CodeDataMoves:              regexp.MustCompile(`^(data-dir|wal-dir|name)$`),
+	snapshot.CodeDataNotWritable:        regexp.MustCompile(`^(data|wal)-dir$`),
+	snapshot.CodeNameChanges:            regexp.MustCompile(`^name$`),
+	snapshot.CodePeerURLMismatch:        regexp.MustCompile(`-peer-urls$`),
+	snapshot.CodePeerCertificateInvalid: regexp.MustCompile(`^peer-`),
+	snapshot.CodePeerCertificateUnknown: regexp.MustCompile(`^peer-`),
+	snapshot.CodePeerNotTrusted:         regexp.MustCompile(`^peer-`),
+	snapshot.CodeQuotaTooSmall:          regexp.MustCompile(`^quota-`),
+	snapshot.CodeElectionsLikely:        regexp.MustCompile(`^(heartbeat|election)-`),
+	snapshot.CodeProbeCannotPass:        regexp.MustCompile(`^listen-`),
+	snapshot.CodeServiceLosesPod:        regexp.MustCompile(`^listen-`),
+	snapshot.CodeClientURLInvalid:       regexp.MustCompile(`-client-urls$`),
 }
 
 // blameLostFlags gives the conflicts that follow from such a mistake their root and its remedy.
@@ -67,7 +67,7 @@ func (c *comparison) blameUnreadConfigFile() (isSo bool) {
 		root += ", which is on no volume"
 	}
 	for i, found := range c.result.Conflicts {
-		if found.Code == guard.CodeValueUnknown {
+		if found.Code == snapshot.CodeValueUnknown {
 			c.result.Conflicts[i].Root = root
 			c.result.Conflicts[i].SafeWay = "check the path and mount the file from a ConfigMap, or check it yourself and override this finding"
 		}

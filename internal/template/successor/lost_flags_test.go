@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -16,7 +17,7 @@ func (c change) expectOneProblem(words ...string) {
 	s, d := c.decide(roll.Intent{})
 	shown := d.Verdict.Causes().ByCause(s.Snapshot, roll.Predict(s.Observed).Plan).Objections()
 	remarks, _ := s.Remarks()
-	if d.Reason != roll.ReasonGatesFailed || len(shown) != 1 || len(remarks.Warnings) > 0 {
+	if d.Reason != rollout.ReasonGatesFailed || len(shown) != 1 || len(remarks.Warnings) > 0 {
 		c.t.Fatalf("%d findings, warnings %q: %s", len(shown), remarks.Warnings, d)
 	}
 	isMissing := func(word string) bool { return !strings.Contains(d.Message, word) }

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // These are far below what etcd or any other container needs, and far above a size whose unit is wrong or missing.
@@ -27,7 +27,7 @@ func (c *comparison) hopelessMemory() {
 			c.warn("the pod may not start without the Vertical Pod Autoscaler: %s", f.what)
 			continue
 		}
-		c.conflict(guard.CodeMemoryTooLow, f.kind, "the new %s cannot start: %s", c.pod(), f.what)
+		c.conflict(snapshot.CodeMemoryTooLow, f.kind, "the new %s cannot start: %s", c.pod(), f.what)
 		c.latest().SafeWay = "raise the limit, or correct the unit: Mi is mebibytes, and m is a thousandth of a byte"
 	}
 }
@@ -63,13 +63,13 @@ func (c *comparison) memory() {
 	c.ReadMetrics()
 	used := c.Member(c.index).Memory
 	switch live := liveHeap(used, c.old); {
-	case live == 0 && slices.Contains(c.Reported, string(guard.CodeMemoryTooLow)): // one lost answer must not end a refusal
-		c.conflict(guard.CodeMemoryTooLow, "", "the memory limit of %s instead of %s was below the live heap of a member, and the metrics of %s cannot be read now",
+	case live == 0 && slices.Contains(c.Reported, string(snapshot.CodeMemoryTooLow)): // one lost answer must not end a refusal
+		c.conflict(snapshot.CodeMemoryTooLow, "", "the memory limit of %s instead of %s was below the live heap of a member, and the metrics of %s cannot be read now",
 			limit, limitInWords(present), c.pod())
 	case live == 0:
 		c.notChecked("the lower memory limit, because no metrics show the live heap")
 	case limit.Value() < live:
-		c.conflict(guard.CodeMemoryTooLow, "", "the new %s would have a memory limit of %s instead of %s, and its live heap is about %dMi, without garbage and mapped files",
+		c.conflict(snapshot.CodeMemoryTooLow, "", "the new %s would have a memory limit of %s instead of %s, and its live heap is about %dMi, without garbage and mapped files",
 			c.pod(), limit, limitInWords(present), mebibytes(live))
 	case limit.Value() < max(used.Resident, used.HeapGoal):
 		c.warn("the new memory limit of %s is below the %dMi that %s takes with garbage and mapped files, so keep GOMEMLIMIT below it",
@@ -99,7 +99,7 @@ func memoryLimit(m podspec.Member) *resource.Quantity {
 
 // liveHeap is what has survived the last garbage collection; 0 if that is unknown. etcd does not report it, but Go
 // plans the next collection for GOGC percent more. GOMEMLIMIT can only bring that forward, which gives too little here.
-func liveHeap(used guard.Memory, m podspec.Member) int64 {
+func liveHeap(used snapshot.Memory, m podspec.Member) int64 {
 	percent := used.GCPercent
 	if percent == 0 {
 		percent, _ = strconv.ParseInt(cmp.Or(m.Pod.Environment(m.Etcd.Container)["GOGC"], "100"), 10, 32)

@@ -7,28 +7,28 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // CompareMinor compares the image of the template with that of the pod at this index.
-func (c *Cluster) CompareMinor(index int) (isHigher guard.Answer, mayChange bool) {
+func (c *Cluster) CompareMinor(index int) (isHigher snapshot.Answer, mayChange bool) {
 	if c.Running[index] == nil {
-		return guard.Unknown, true
+		return snapshot.Unknown, true
 	}
 	old, next := c.running(index), podspec.MemberOf(c.Template, index, c.Future.ConfigMaps)
 	if old.Etcd.Container == nil || next.Etcd.Container == nil {
-		return guard.Unknown, true
+		return snapshot.Unknown, true
 	}
-	from, to := guard.ParseVersion(old.Version()), guard.ParseVersion(next.Version())
+	from, to := snapshot.ParseVersion(old.Version()), snapshot.ParseVersion(next.Version())
 	from.Patch, to.Patch = 0, 0
 	switch bothKnown := from.Known() && to.Known(); {
 	case bothKnown && from.Before(to):
-		return guard.Yes, true
+		return snapshot.Yes, true
 	case bothKnown, sameBuild(old.Image(), next.Image()):
-		return guard.No, bothKnown && from != to
+		return snapshot.No, bothKnown && from != to
 	}
-	return guard.Unknown, true
+	return snapshot.Unknown, true
 }
 
 // Admission may give a pod another registry than its template has, or add a digest to its tag.

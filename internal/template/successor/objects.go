@@ -3,8 +3,8 @@ package successor
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // requiredObjects checks that Kubernetes can create and start the new pod. An evicted pod may get an old revision,
@@ -24,12 +24,12 @@ func (c *comparison) requiredObjects() {
 		object := c.Future.Get(ref.Kind, ref.Name)
 		_, hasKey := object.Data[ref.Key]
 		switch {
-		case object.Exists == guard.No:
-			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), what)
-		case object.Exists == guard.Yes && ref.Key != "" && !hasKey:
-			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), ref)
+		case object.Exists == snapshot.No:
+			c.conflict(snapshot.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), what)
+		case object.Exists == snapshot.Yes && ref.Key != "" && !hasKey:
+			c.conflict(snapshot.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), ref)
 			c.latest().SafeWay = "add that key, or correct its name in the pod template"
-		case object.Exists == guard.Unknown:
+		case object.Exists == snapshot.Unknown:
 			c.notChecked("whether " + what + " exists")
 		}
 	}

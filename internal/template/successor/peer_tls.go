@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/client-go/util/cert"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -39,8 +39,8 @@ func readFile(m podspec.Member, objects Objects, flag string) file {
 	}
 	if ref, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, name); err == nil {
 		object := objects.Get(ref.Kind, ref.Name)
-		f.source, f.data, f.forbidden = ref.String(), object.Data[ref.Key], object.Exists == guard.Unknown
-		f.absent = object.Exists != guard.Unknown && len(f.data) == 0 && m.HasOneSource(name)
+		f.source, f.data, f.forbidden = ref.String(), object.Data[ref.Key], object.Exists == snapshot.Unknown
+		f.absent = object.Exists != snapshot.Unknown && len(f.data) == 0 && m.HasOneSource(name)
 	} else {
 		f.leftOut = m.HasOneSource(name) && !script.IsUnknown(name) && !strings.Contains(name, "/..data/")
 	}

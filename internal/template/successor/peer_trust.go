@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -39,7 +39,7 @@ func (c *comparison) peerCertificates() {
 	// A flag that the running pod lacks too is set in a way that etcdroll does not see.
 	next.exact = next.exact && (h.changed || c.old.Value(listenFlag) != c.next.Value(listenFlag) || c.mayBeEdited(listenFlag))
 	if why := next.whyUnusable(); why != "" && listens {
-		c.conflict(guard.CodePeerCertificateInvalid, "", "etcd would not start in the new %s: %s", c.pod(), why)
+		c.conflict(snapshot.CodePeerCertificateInvalid, "", "etcd would not start in the new %s: %s", c.pod(), why)
 		if next.lacksFlags() {
 			c.latest().SafeWay = "give etcd both flags"
 		}
@@ -82,7 +82,7 @@ func (h handshake) dial(client, server peerTLS) {
 		return
 	}
 	if server.maxVersion != "" && client.minVersion > server.maxVersion || client.maxVersion != "" && server.minVersion > client.maxVersion {
-		h.conflict(guard.CodePeerNotTrusted, "", "%s and %s would have no version of TLS in common", client.pod, server.pod)
+		h.conflict(snapshot.CodePeerNotTrusted, "", "%s and %s would have no version of TLS in common", client.pod, server.pod)
 	}
 	if !client.auto {
 		h.verify(client, server, server.cert, x509.ExtKeyUsageServerAuth, server.urls[i].Host)
@@ -95,23 +95,23 @@ func (h handshake) dial(client, server peerTLS) {
 // verify reports why the judge would refuse the certificate that the owner shows. No message has a name from the
 // certificate, because etcd can use it as a user name.
 func (h handshake) verify(judge, owner peerTLS, shown file, usage x509.ExtKeyUsage, host string) {
-	refuse := func(code guard.Code, why string) {
+	refuse := func(code snapshot.Code, why string) {
 		h.conflict(code, "", "%s would refuse the peer certificate of %s, because %s", judge.pod, owner.pod, why)
 	}
 	chain := h.certificatesIn(shown)
 	switch {
 	case owner.auto && (judge.exact || judge.ca.source != ""):
-		refuse(guard.CodePeerNotTrusted, "--peer-auto-tls signs it itself")
+		refuse(snapshot.CodePeerNotTrusted, "--peer-auto-tls signs it itself")
 		return
 	case owner.exact && !owner.auto && shown.source == "":
-		refuse(guard.CodePeerNotTrusted, "it has no --peer-cert-file")
+		refuse(snapshot.CodePeerNotTrusted, "it has no --peer-cert-file")
 		return
 	case len(chain) == 0:
 		h.cannotRead(shown)
 		return
 	}
 	if why := h.whyInvalid(chain[0], usage, host); why != "" {
-		refuse(guard.CodePeerCertificateInvalid, shown.String()+" "+why)
+		refuse(snapshot.CodePeerCertificateInvalid, shown.String()+" "+why)
 		return
 	}
 	if judge.ca.data == nil {
@@ -119,7 +119,7 @@ func (h handshake) verify(judge, owner peerTLS, shown file, usage x509.ExtKeyUsa
 		return
 	}
 	if why, safeWay := h.whyUntrusted(judge, owner, chain); why != "" {
-		refuse(guard.CodePeerNotTrusted, why)
+		refuse(snapshot.CodePeerNotTrusted, why)
 		h.latest().SafeWay = safeWay
 	}
 }
@@ -129,7 +129,7 @@ func (h handshake) cannotRead(f file) {
 	if f.source != "" {
 		what = f.String()
 	}
-	h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", what)
+	h.unreadable(h.changed, snapshot.CodePeerCertificateUnknown, "", what)
 	h.markUnreadable(h.changed && f.forbidden)
 }
 
@@ -162,14 +162,14 @@ func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate)
 	err := h.verifyChain(chain, trusted)
 	isAllowedHost := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
 	switch {
-	case credentials.IsOutOfDate(err):
+	case certificates.IsOutOfDate(err):
 		return safetext.Verification(err, h.Now), "put a CA that is valid now into " + judge.ca.source
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "no CA in " + judge.ca.String() + asLoaded + " verifies it: " + safetext.Verification(err, h.Now), ""
 	case err != nil:
 		return "its verification fails: " + safetext.Verification(err, h.Now), "issue a certificate that its CA may sign"
 	case script.IsUnknown(judge.allowedCNs + judge.allowedHosts):
-		h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", "which peers are allowed")
+		h.unreadable(h.changed, snapshot.CodePeerCertificateUnknown, "", "which peers are allowed")
 	case judge.allowedCNs != "" && !slices.Contains(strings.Split(judge.allowedCNs, ","), chain[0].Subject.CommonName):
 		return "--peer-cert-allowed-cn does not have its common name", ""
 	case judge.allowedHosts != "" && !slices.ContainsFunc(strings.Split(judge.allowedHosts, ","), isAllowedHost):

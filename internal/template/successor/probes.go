@@ -13,15 +13,15 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // probes reports those that could not pass. Charts often give all three the same check, and so the same mistake.
 func (c *comparison) probes(old podspec.Member) {
 	found := newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected))
 	for _, f := range found {
-		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
+		c.conflict(snapshot.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 		alike := lookup.Where(found, func(other flaw) bool { return other.what == f.what })
 		names := lookup.Map(alike, func(other flaw) string { return "the " + other.kind })
 		list := strings.Replace(strings.Join(names, " and "), " and ", ", ", len(names)-2)

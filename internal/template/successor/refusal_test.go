@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -69,12 +69,12 @@ func TestABlockForTheDataVolumeIsFinalOnlyIfTheVolumeIsKnownNotToLast(t *testing
 func TestABlockThatEtcdCanEndByItselfIsNotFinal(t *testing.T) {
 	to36 := all(image("x/etcd:v3.6.16"), flags("--enable-v2="))
 	c := newChange(t, nil, nil)
-	c.runs("3.5.35", guard.No, flags("--enable-v2"))
+	c.runs("3.5.35", snapshot.No, flags("--enable-v2"))
 	c.then(to36).expectBlock(true)
-	c.runs("3.5.35", guard.No)
+	c.runs("3.5.35", snapshot.No)
 	c.then(to36).expectBlock(false)
 
-	c.runs("3.6.16", guard.Yes)
+	c.runs("3.6.16", snapshot.Yes)
 	c.then(image("x/etcd:v3.5.35")).expectBlock(true)
 	c.Members[0].DowngradeTo = "3.5"
 	c.expectBlock(false)

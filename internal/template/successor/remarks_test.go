@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -28,7 +29,7 @@ func (c change) withConfigMap(name, key, text string) change {
 	return c
 }
 
-func (c change) remarks() guard.Remarks {
+func (c change) remarks() snapshot.Remarks {
 	c.t.Helper()
 	s, _ := c.decide(roll.Intent{})
 	remarks, isKnown := s.Remarks()
@@ -132,7 +133,7 @@ func TestAVersionThatCanCorruptDataIsAWarning(t *testing.T) {
 func TestTheMinorVersionThatARehearsalHasFoundIsNoFirstRelease(t *testing.T) {
 	c := newChange(t, nil, image("registry.example/etcd:next"))
 	set := c.StatefulSet
-	set.Annotations[events.AnnotationRollout] = `{"uid":"` + string(set.UID) + `","seq":1,"target":"` + set.Status.UpdateRevision + `","jobs":{"version":"3.6"}}`
+	set.Annotations[keys.AnnotationRollout] = `{"uid":"` + string(set.UID) + `","seq":1,"target":"` + set.Status.UpdateRevision + `","jobs":{"version":"3.6"}}`
 	if s, _ := c.decide(roll.Intent{}); !s.TargetVersion().Known() {
 		t.Fatal("the record has no version")
 	}
@@ -150,7 +151,7 @@ func TestOnlyAMinorUpgradeWithoutAHookGetsTheNoteAboutASnapshot(t *testing.T) {
 		t.Errorf("an upgrade: %q", notes)
 	}
 	hooked := newChange(t, nil, etcdOf("3.7.3")).withConfigMap("roll", "config.yaml", "hooks: {before: backup}")
-	hooked.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
+	hooked.StatefulSet.Annotations[keys.AnnotationConfig] = "roll"
 	for name, c := range map[string]change{"a hook": hooked, "a patch": newChange(t, nil, etcdOf("3.6.17")), "a downgrade": newChange(t, nil, etcdOf("3.5.35"))} {
 		if notes := c.remarks().Notes; len(notes) > 0 {
 			t.Errorf("%s: %q", name, notes)

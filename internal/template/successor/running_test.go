@@ -6,9 +6,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -21,9 +21,9 @@ func TestALoweredMemoryLimitMustHoldTheLiveHeap(t *testing.T) {
 	using := func(before, after edit) change { // etcd-0 has 100Mi of live heap, with the default GOGC
 		c := newChange(t, before, after)
 		for _, m := range c.Members {
-			m.Memory = guard.Memory{Heap: 15 << 20, HeapGoal: 20 << 20, Resident: 40 << 20}
+			m.Memory = snapshot.Memory{Heap: 15 << 20, HeapGoal: 20 << 20, Resident: 40 << 20}
 		}
-		c.Members[0].Memory = guard.Memory{Heap: 180 << 20, HeapGoal: 200 << 20, Resident: 400 << 20}
+		c.Members[0].Memory = snapshot.Memory{Heap: 180 << 20, HeapGoal: 200 << 20, Resident: 400 << 20}
 		return c
 	}
 	using(nil, limit("90Mi")).expect("MemoryTooLow")
@@ -56,7 +56,7 @@ func TestALoweredMemoryLimitMustHoldTheLiveHeap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.StatefulSet.Annotations[events.AnnotationRollout], c.Members[0].Memory = record, guard.Memory{}
+	c.StatefulSet.Annotations[keys.AnnotationRollout], c.Members[0].Memory = record, snapshot.Memory{}
 	c.expect("MemoryTooLow") // a lost answer
 	c.Members[0].Memory = c.Members[1].Memory
 	c.expect()

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Service is one that selects a running pod, now or after the deployment.
@@ -22,7 +22,7 @@ type Service struct {
 // services checks that whoever reached the old pod through a Service reaches the new one. No other check would notice,
 // because etcdroll and the kubelet use the address of the pod.
 func (c *comparison) services() {
-	if c.Member(c.index).Read != guard.Yes {
+	if c.Member(c.index).Read != snapshot.Yes {
 		return // its clients have nothing to lose, so its repair does not wait
 	}
 	old, next := c.old.Exposure(), c.next.Exposure()
@@ -43,7 +43,7 @@ func (c *comparison) services() {
 			}
 		}
 		if why != "" {
-			c.conflict(guard.CodeServiceLosesPod, s.Future.Name, "Service %s would no longer lead to %s: %s", s.Future.Name, c.pod(), why)
+			c.conflict(snapshot.CodeServiceLosesPod, s.Future.Name, "Service %s would no longer lead to %s: %s", s.Future.Name, c.pod(), why)
 		}
 	}
 }

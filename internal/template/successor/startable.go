@@ -10,8 +10,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // flaw is a reason why a pod cannot start, or cannot become Ready.
@@ -31,21 +31,21 @@ func (c *comparison) startable() {
 	old := c.asStarted()
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
-			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
+			c.conflict(snapshot.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 			c.latest().SafeWay = cmp.Or(f.safeWay, c.correctionOf(f.kind, table))
 		} else {
 			c.notChecked("whether this version of etcd accepts --" + f.kind)
 		}
 	}
 	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(old)) {
-		c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
+		c.conflict(snapshot.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 	}
 	if flag := c.next.Etcd.LacksForTLS(); flag != "" && old.Value(flag).Text != "" {
-		c.conflict(guard.CodeFlagsInvalid, flag, "etcd would not start in the new %s: an https URL in --%s needs --%s", c.pod(), clientFlag, flag)
+		c.conflict(snapshot.CodeFlagsInvalid, flag, "etcd would not start in the new %s: an https URL in --%s needs --%s", c.pod(), clientFlag, flag)
 		c.latest().SafeWay = "give etcd --" + flag + " again"
 	}
 	if dropsAdvertisedURLs(old, c.next) {
-		c.conflict(guard.CodeFlagsInvalid, advertiseClientFlag, "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
+		c.conflict(snapshot.CodeFlagsInvalid, advertiseClientFlag, "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}
 	c.probes(old)
 	c.result.Probation = probation(old, c.next, c.PodObjects)
@@ -105,7 +105,7 @@ arguments:
 			flaws = append(flaws, strayWord(a[0], lastFlag))
 		case flag == "":
 			break arguments // such as a subcommand
-		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
+		case snapshot.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
 		case !table.Has(name):
 			flaws = append(flaws, flaw{kind: name, what: "it has no flag --" + name})
 		case strings.HasPrefix(flag, name+" "):

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // These keep the record small. What is larger is not remembered.
@@ -22,10 +22,10 @@ var rememberedFlags = []string{"unsafe-no-fsync", "v2-deprecation", "heartbeat-i
 
 // recorded returns what still holds of the record about one member. Its files stay where they are until it gets
 // another template. Its CAs are loaded again at each start.
-func (c *Cluster) recorded(index int) roll.Start {
+func (c *Cluster) recorded(index int) rollout.Start {
 	start, pod, member := c.Recorded[index], c.Pod(index), c.Member(index)
 	if start.Revision != pod.Revision || member.Reached && member.ID != start.Member {
-		return roll.Start{}
+		return rollout.Start{}
 	}
 	if !start.At.Equal(pod.Started) {
 		start.PeerCAs = ""
@@ -35,8 +35,8 @@ func (c *Cluster) recorded(index int) roll.Start {
 
 // Starts returns what to remember about the running members: what they have read from a ConfigMap or a Secret. A person
 // may edit these in place, and nothing would show the old content.
-func (c *Cluster) Starts() map[int]roll.Start {
-	starts := map[int]roll.Start{}
+func (c *Cluster) Starts() map[int]rollout.Start {
+	starts := map[int]rollout.Start{}
 	for i := range c.Running {
 		start := c.recorded(i)
 		if c.Running[i] == nil {
@@ -51,7 +51,7 @@ func (c *Cluster) Starts() map[int]roll.Start {
 	return starts
 }
 
-func (c *Cluster) completed(index int, start roll.Start) roll.Start {
+func (c *Cluster) completed(index int, start rollout.Start) rollout.Start {
 	m := c.running(index)
 	start.Member, start.Revision, start.At = c.Member(index).ID, c.Pod(index).Revision, c.Pod(index).Started
 	if files := m.Files(); start.Files == "" && files.Known && len(files.Where) <= maxFilesLength && len(c.Present.ConfigMaps) > 0 {

@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // files checks that the new pod finds the member's files. Without them, etcd starts with an empty log under the
@@ -26,16 +26,16 @@ func (c *comparison) files() {
 	case old.Where == next.Where, !old.Known && next.Known && c.old.MentionsFilesOf(c.next):
 		c.notChecked("the data directory")
 	case old.Known && next.Known && withoutSpace(old.Where) == withoutSpace(next.Where):
-		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %q to %q, because white space is a part of its name",
+		c.conflict(snapshot.CodeDataMoves, "", "the data directory of %s would move from %q to %q, because white space is a part of its name",
 			c.pod(), old.Where, next.Where)
 		c.latest().SafeWay = "write the path exactly as before. " + lineEndOfYAML
 	case old.Known && next.Known:
-		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %s to %s", c.pod(), old.Where, next.Where)
+		c.conflict(snapshot.CodeDataMoves, "", "the data directory of %s would move from %s to %s", c.pod(), old.Where, next.Where)
 	default:
-		c.unreadable(true, guard.CodeValueUnknown, "data-dir", fmt.Sprintf("that the data directory stays (before: %s; after: %s)", old.Where, next.Where))
+		c.unreadable(true, snapshot.CodeValueUnknown, "data-dir", fmt.Sprintf("that the data directory stays (before: %s; after: %s)", old.Where, next.Where))
 	}
 	if next.ReadOnly {
-		c.conflict(guard.CodeDataNotWritable, "readOnly", "the new %s would mount its data directory read-only", c.pod())
+		c.conflict(snapshot.CodeDataNotWritable, "readOnly", "the new %s would mount its data directory read-only", c.pod())
 	}
 	c.user()
 }
@@ -54,7 +54,7 @@ func (c *comparison) quota() {
 	}
 	quota, err := podspec.ParseQuota(text)
 	if err != nil {
-		c.conflict(guard.CodeQuotaTooSmall, "", "etcd would not start in the new %s, because --%s=%s is no whole number of bytes", c.pod(), quotaFlag, text)
+		c.conflict(snapshot.CodeQuotaTooSmall, "", "etcd would not start in the new %s, because --%s=%s is no whole number of bytes", c.pod(), quotaFlag, text)
 		c.latest().SafeWay = "write the quota in bytes, with digits only"
 		if size, err := resource.ParseQuantity(strings.TrimSuffix(text, "B")); err == nil {
 			c.latest().SafeWay = fmt.Sprintf("write the quota in bytes: %d", size.Value())
@@ -63,7 +63,7 @@ func (c *comparison) quota() {
 		}
 		return
 	}
-	quota = cmp.Or(quota, guard.DefaultQuota)
+	quota = cmp.Or(quota, snapshot.DefaultQuota)
 	if quota > c.presentQuota() {
 		c.result.HigherQuota = quota
 	}
@@ -74,7 +74,7 @@ func (c *comparison) quota() {
 		}
 	}
 	if quota < c.presentQuota() && float64(size) >= c.Limits.QuotaStop*float64(quota) {
-		c.conflictOver(quotaFlag, guard.CodeQuotaTooSmall,
+		c.conflictOver(quotaFlag, snapshot.CodeQuotaTooSmall,
 			"the new %s would have a quota of %d bytes (--%s), and its database has at least %d; the alarm NOSPACE would stop all writes",
 			c.pod(), quota, quotaFlag, size)
 	}
@@ -87,7 +87,7 @@ func (c *comparison) presentQuota() int64 {
 	}
 	old := c.old.Value(quotaFlag)
 	if quota, err := podspec.ParseQuota(old.Text); err == nil && old.Known {
-		return cmp.Or(quota, guard.DefaultQuota)
+		return cmp.Or(quota, snapshot.DefaultQuota)
 	}
 	return math.MaxInt64
 }

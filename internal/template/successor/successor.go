@@ -13,15 +13,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Object is a Secret, a ConfigMap or another object that a pod needs.
 type Object struct {
-	Exists guard.Answer // Unknown if etcdroll may not read it
+	Exists snapshot.Answer // Unknown if etcdroll may not read it
 	Data   map[string][]byte
 }
 
@@ -33,10 +33,10 @@ type Objects struct {
 
 // Cluster is everything that a comparison depends on.
 type Cluster struct {
-	guard.Snapshot
+	snapshot.Snapshot
 	Template *appsv1.StatefulSet
 	Running  []*appsv1.StatefulSet // podspec.AsTemplate of each pod; nil if it does not exist
-	Recorded map[int]roll.Start
+	Recorded map[int]rollout.Start
 
 	PodObjects []*corev1.Pod // by index
 	Base       string        // the revision from which the rollout has begun
@@ -49,9 +49,9 @@ type Cluster struct {
 	VolumeOf    func(claim string) corev1.PersistentVolumeSpec // empty if it cannot be read
 	ReadMetrics func()                                         // adds them to Members
 
-	OldEntries  map[string][]guard.ID // as the record has them
-	HasInjected bool                  // admission adds containers to the pods
-	Evicts      bool                  // the comparison is for an eviction, which no rehearsal precedes
+	OldEntries  map[string][]snapshot.ID // as the record has them
+	HasInjected bool                     // admission adds containers to the pods
+	Evicts      bool                     // the comparison is for an eviction, which no rehearsal precedes
 
 	// Present are the objects that the running pods use, and Future those that a new pod will find. They differ only if
 	// a manifest is judged before it is applied.
@@ -67,9 +67,9 @@ func (c *Cluster) running(index int) podspec.Member {
 }
 
 // Compare judges the pod that Kubernetes would create at this index from the template of next, which has this revision.
-func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) guard.Successor {
+func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) snapshot.Successor {
 	if c.Running[index] == nil {
-		return guard.Successor{}
+		return snapshot.Successor{}
 	}
 	successor := podspec.MemberOf(next, index, c.Future.ConfigMaps)
 	own := c.running(index)
@@ -79,10 +79,10 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 	best := c.compare(index, own, successor, c.recorded(index))
 	if goesBack := revision == c.Base || revision == c.Set.CurrentRevision; goesBack && revision != c.Pod(index).Revision {
 		// The clients have lived with what that revision advertises, and its commands with the files of its image.
-		best.Conflicts = slices.DeleteFunc(best.Conflicts, func(f guard.Conflict) bool {
-			lacksFile := f.Code == guard.CodeFileMissing && !f.MayEnd
-			lacksProgram := f.Code == guard.CodeCommandCannotRun && f.Kind == missingProgram
-			return f.Code == guard.CodeClientURLInvalid || lacksFile || lacksProgram
+		best.Conflicts = slices.DeleteFunc(best.Conflicts, func(f snapshot.Conflict) bool {
+			lacksFile := f.Code == snapshot.CodeFileMissing && !f.MayEnd
+			lacksProgram := f.Code == snapshot.CodeCommandCannotRun && f.Kind == missingProgram
+			return f.Code == snapshot.CodeClientURLInvalid || lacksFile || lacksProgram
 		})
 	}
 	if edited := c.EditedConfigMap(index); edited != "" {
@@ -103,7 +103,7 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 		if witness == nil || i < len(c.Running) && !c.Member(i).Reached {
 			continue
 		}
-		result := c.compare(index, podspec.MemberOf(witness, index, c.Present.ConfigMaps), successor, roll.Start{})
+		result := c.compare(index, podspec.MemberOf(witness, index, c.Present.ConfigMaps), successor, rollout.Start{})
 		if len(result.Conflicts) < len(best.Conflicts) {
 			best = result
 		}
@@ -112,11 +112,11 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 }
 
 // CompareNewMembers judges a StatefulSet without pods. There is no stored state, but the members must accept each other.
-func (c *Cluster) CompareNewMembers() []guard.Successor {
+func (c *Cluster) CompareNewMembers() []snapshot.Successor {
 	c.Present = c.Future // no member has started with older objects
-	results, get := make([]guard.Successor, len(c.Running)), c.Future.Get
+	results, get := make([]snapshot.Successor, len(c.Running)), c.Future.Get
 	c.Future.Get = func(kind, name string) Object { // an object may still be created, or be in other files
-		if object := get(kind, name); object.Exists == guard.Yes {
+		if object := get(kind, name); object.Exists == snapshot.Yes {
 			return object
 		}
 		return Object{}
@@ -136,15 +136,15 @@ type comparison struct {
 	*Cluster
 	index     int
 	old, next podspec.Member
-	start     roll.Start // what the old pod has read, as far as it is recorded
-	result    guard.Successor
+	start     rollout.Start // what the old pod has read, as far as it is recorded
+	result    snapshot.Successor
 
 	isNewMember    bool // there is no running one, and old only stands in for it
 	assumesDefault bool // for a setting that has left the template, and may have moved to where etcdroll cannot see it
 }
 
 // compare also finds out which conflicts the template has whatever its ConfigMaps hold.
-func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start) guard.Successor {
+func (c *Cluster) compare(index int, old, next podspec.Member, start rollout.Start) snapshot.Successor {
 	result := c.runChecks(index, old, next, start)
 	if len(result.Conflicts) > 0 && len(podspec.UsedObjects("ConfigMap", next.Spec())) > 0 {
 		certain := c.runChecks(index, old, next.WithoutConfigMaps(), start).Conflicts
@@ -155,16 +155,16 @@ func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start)
 	return result
 }
 
-func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Start) guard.Successor {
+func (c *Cluster) runChecks(index int, old, next podspec.Member, start rollout.Start) snapshot.Successor {
 	one := comparison{Cluster: c, index: index, old: old, next: next, start: start}
 	one.requiredObjects()
 	if old.Etcd.Container == nil || next.Etcd.Container == nil {
-		one.unreadable(old.Etcd.Container != next.Etcd.Container, guard.CodeValueUnknown, "container", "the container that runs etcd")
+		one.unreadable(old.Etcd.Container != next.Etcd.Container, snapshot.CodeValueUnknown, "container", "the container that runs etcd")
 		return one.result
 	}
 	if why := next.Etcd.ConfigFileError; why != "" && old.Etcd.ConfigFileError == "" && old.IsExact() {
 		// Each other check would only report that its setting is gone.
-		one.conflict(guard.CodeFlagsInvalid, "config-file", "etcd would not start in the new %s: %s", one.pod(), why)
+		one.conflict(snapshot.CodeFlagsInvalid, "config-file", "etcd would not start in the new %s: %s", one.pod(), why)
 		one.latest().SafeWay = "correct that file"
 		return one.result
 	}
@@ -189,7 +189,7 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.blameLostFlags()
 	one.remarks()
 	for i, found := range one.result.Conflicts {
-		isAboutAFile := found.Code == guard.CodeCommandCannotRun || found.Code == guard.CodeFileMissing
+		isAboutAFile := found.Code == snapshot.CodeCommandCannotRun || found.Code == snapshot.CodeFileMissing
 		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault && !isAboutAFile
 	}
 	return one.result
@@ -216,7 +216,7 @@ func (c *comparison) remarks() {
 		c.missingVolumes()
 		c.ignoredSettings()
 		// If the loss of a setting is refused, the root of the conflicts gives the same advice.
-		if !slices.ContainsFunc(c.result.Conflicts, func(f guard.Conflict) bool { return f.Root != "" }) {
+		if !slices.ContainsFunc(c.result.Conflicts, func(f snapshot.Conflict) bool { return f.Root != "" }) {
 			c.overruledSettings()
 			c.strayFlags()
 		}
@@ -226,9 +226,9 @@ func (c *comparison) remarks() {
 
 func (c *comparison) pod() string { return c.Set.PodName(c.index) }
 
-func (c *comparison) conflict(code guard.Code, kind, format string, args ...any) {
+func (c *comparison) conflict(code snapshot.Code, kind, format string, args ...any) {
 	what := safetext.OneLine(fmt.Sprintf(format, args...), 500) // the values may come from a ConfigMap
-	c.result.Conflicts = append(c.result.Conflicts, guard.Conflict{Code: code, Kind: kind, What: what})
+	c.result.Conflicts = append(c.result.Conflicts, snapshot.Conflict{Code: code, Kind: kind, What: what})
 }
 
 // warn reports a risk for which there is too little evidence to refuse the change.
@@ -244,7 +244,9 @@ func (c *comparison) asStarted() podspec.Member {
 	return c.old
 }
 
-func (c *comparison) latest() *guard.Conflict { return &c.result.Conflicts[len(c.result.Conflicts)-1] }
+func (c *comparison) latest() *snapshot.Conflict {
+	return &c.result.Conflicts[len(c.result.Conflicts)-1]
+}
 
 // notChecked notes something that etcdroll cannot judge, and that is no reason to stop.
 func (c *comparison) notChecked(what string) {
@@ -254,7 +256,7 @@ func (c *comparison) notChecked(what string) {
 }
 
 // unreadable reports something that etcdroll cannot judge. It is a conflict only if it has changed.
-func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
+func (c *comparison) unreadable(changed bool, code snapshot.Code, kind, what string) {
 	if !changed {
 		c.notChecked(what)
 		return
@@ -291,7 +293,7 @@ func (c *comparison) value(flag string) (text string, changed, known bool) {
 	changed = old.Text != next.Text || next.Known && !old.Known
 	c.assumesDefault = c.assumesDefault || changed && next == podspec.Value{}
 	if !next.Known && next.Text != "" {
-		c.unreadable(changed, guard.CodeValueUnknown, flag, "--"+flag+"="+next.Text)
+		c.unreadable(changed, snapshot.CodeValueUnknown, flag, "--"+flag+"="+next.Text)
 	}
 	return next.Text, changed, next.Known || next.Text == "" && changed
 }
@@ -299,9 +301,9 @@ func (c *comparison) value(flag string) (text string, changed, known bool) {
 // conflictOver is for a conflict that rests on one setting of the new pod. If etcdroll cannot see that setting, the check
 // has assumed etcd's default. That is reason enough to stop, but no evidence of this fault. The key still
 // has the code, so that an override for the fault covers the doubt about it, and no other doubt (guard.Override.Doubt).
-func (c *comparison) conflictOver(flag string, code guard.Code, format string, args ...any) {
+func (c *comparison) conflictOver(flag string, code snapshot.Code, format string, args ...any) {
 	if c.next.Value(flag) == (podspec.Value{}) {
-		c.unreadable(true, guard.CodeValueUnknown, string(code), "that it still gets --"+flag)
+		c.unreadable(true, snapshot.CodeValueUnknown, string(code), "that it still gets --"+flag)
 		return
 	}
 	c.conflict(code, "", format, args...)
@@ -314,22 +316,22 @@ func (c *comparison) mayBeEdited(flag string) bool {
 
 // listed finds the member of a pod in the member list, or returns the zero value. A member that is down has the entry
 // that no other one claims. If several are down, it has the one with the name of its pod.
-func (c *Cluster) listed(index int) guard.Peer {
+func (c *Cluster) listed(index int) snapshot.Peer {
 	from := c.LeaderIndex()
 	if from < 0 {
-		from = slices.IndexFunc(c.Members, func(m guard.Member) bool { return m.Peers != nil })
+		from = slices.IndexFunc(c.Members, func(m snapshot.Member) bool { return m.Peers != nil })
 	}
-	entries := slices.DeleteFunc(slices.Clone(c.Member(from).Peers), func(p guard.Peer) bool {
+	entries := slices.DeleteFunc(slices.Clone(c.Member(from).Peers), func(p snapshot.Peer) bool {
 		if own := c.Member(index); own.ID != 0 {
 			return p.ID != own.ID
 		}
-		return slices.ContainsFunc(c.Members, func(m guard.Member) bool { return m.ID == p.ID })
+		return slices.ContainsFunc(c.Members, func(m snapshot.Member) bool { return m.ID == p.ID })
 	})
 	if len(entries) > 1 {
-		entries = slices.DeleteFunc(entries, func(p guard.Peer) bool { return p.Name != c.Set.PodName(index) })
+		entries = slices.DeleteFunc(entries, func(p snapshot.Peer) bool { return p.Name != c.Set.PodName(index) })
 	}
 	if len(entries) != 1 {
-		return guard.Peer{}
+		return snapshot.Peer{}
 	}
 	return entries[0]
 }

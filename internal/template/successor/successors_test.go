@@ -11,6 +11,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -129,7 +133,7 @@ func inScript(lines string) edit {
 
 func (c change) decide(intent roll.Intent) (*observe.Observation, roll.Decision) {
 	c.t.Helper()
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: func() time.Time { return c.Now }, Log: slog.New(slog.DiscardHandler)}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return c.Cluster }, Clock: func() time.Time { return c.Now }, Log: slog.New(slog.DiscardHandler)}
 	s, d, err := observer.Decide(c.t.Context(), events.Target{Namespace: "db", Name: "etcd"}, intent)
 	if err != nil {
 		c.t.Fatal(err)
@@ -163,7 +167,7 @@ func (c change) expectEviction(key string) {
 // converge lets etcdroll finish a rollout of the pods' template, and makes the revision new again.
 func (c change) converge() {
 	c.t.Helper()
-	c.StatefulSet.Status.UpdateRevision = observetest.OldRevision
+	c.StatefulSet.Status.UpdateRevision = fixture.OldRevision
 	_, d := c.decide(roll.Intent{})
 	if d.Outcome != roll.Converged {
 		c.t.Fatal(d)
@@ -172,12 +176,12 @@ func (c change) converge() {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.StatefulSet.Annotations[events.AnnotationRollout] = record
+	c.StatefulSet.Annotations[keys.AnnotationRollout] = record
 	c.Outdated()
 }
 
 func (c change) forbid(call string) {
-	c.Fails[call] = slices.Repeat([]error{observetest.Forbidden("secrets")}, 9)
+	c.Fails[call] = slices.Repeat([]error{fixture.Forbidden("secrets")}, 9)
 }
 
 // Case ET-45 in test/cases.
@@ -258,7 +262,7 @@ func TestEachConflictWithTheStoredStateBlocksTheFirstRestart(t *testing.T) {
 				c.Secrets[name] = &corev1.Secret{Data: map[string][]byte{key: []byte("s3cret")}}
 			}
 			for _, m := range c.Members {
-				m.Quota = guard.DefaultQuota
+				m.Quota = snapshot.DefaultQuota
 			}
 			if d := c.expect(strings.Fields(test.want)...); strings.Contains(d.Message, "s3cret") {
 				t.Errorf("the message has a value of a Secret: %s", d.Message)
@@ -294,14 +298,14 @@ func TestAConfigMapThatIsEditedInPlaceIsComparedWithTheRecord(t *testing.T) {
 }
 
 func TestTheRevertOfAHarmfulChangeIsNotBlocked(t *testing.T) {
-	for _, revision := range []string{observetest.OldRevision, "etcd-c"} {
+	for _, revision := range []string{fixture.OldRevision, "etcd-c"} {
 		c := newChange(t, nil, nil)
 		c.StatefulSet.Status.UpdateRevision, c.MayDelete = revision, true
 		broken := c.Pods["etcd-2"]
 		flags("--data-dir=/var/lib/etcd/other")(&broken.Spec)
-		broken.Labels[events.PodRevisionLabel], broken.Status.Conditions[0].Status = observetest.NewRevision, corev1.ConditionFalse
+		broken.Labels[keys.PodRevisionLabel], broken.Status.Conditions[0].Status = fixture.NewRevision, corev1.ConditionFalse
 		broken.Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
-		*c.Members[2] = observetest.Unreachable()
+		*c.Members[2] = fixture.Unreachable()
 		c.expect()
 	}
 }
@@ -311,19 +315,19 @@ func TestAnOverrideWaivesOneFinding(t *testing.T) {
 	shortGrace := func(s *corev1.PodSpec) { s.TerminationGracePeriodSeconds = new(int64(1)) }
 	c := newChange(t, nil, all(shortGrace, flags("--force-new-cluster", "--name=x", "--unsafe-no-fsync")))
 	open := []string{"GraceTooShort", "RestartRisk/force-new-cluster", "NameChanges", "DangerousFlag/unsafe-no-fsync"}
-	var overrides []guard.Override
-	for i, gate := range []guard.Gate{guard.TemplateSafe, guard.TemplateSafe, guard.ChangeSafe, guard.ChangeSafe} {
+	var overrides []snapshot.Override
+	for i, gate := range []snapshot.Gate{guard.TemplateSafe, guard.TemplateSafe, guard.ChangeSafe, guard.ChangeSafe} {
 		c.expect(open[i:]...)
-		overrides = append(overrides, guard.Override{Gate: gate, Finding: open[i], Revision: observetest.NewRevision, Until: c.Now.Add(time.Hour), Reason: "why"})
-		c.StatefulSet.Annotations[events.AnnotationOverride] = stored.FormatOverrides(overrides)
+		overrides = append(overrides, snapshot.Override{Gate: gate, Finding: open[i], Revision: fixture.NewRevision, Until: c.Now.Add(time.Hour), Reason: "why"})
+		c.StatefulSet.Annotations[keys.AnnotationOverride] = observe.FormatOverrides(overrides)
 	}
 	if d := c.expect(); len(d.Write.Record.Overrides) != 2 {
 		t.Errorf("the record has the overrides %q", d.Write.Record.Overrides)
 	}
-	c.StatefulSet.Annotations[events.AnnotationOverride] = "gate=TemplateSafe,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=the whole gate"
+	c.StatefulSet.Annotations[keys.AnnotationOverride] = "gate=TemplateSafe,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=the whole gate"
 	c.expect(open[2:]...)
-	c.StatefulSet.Annotations[events.AnnotationOverride] = "gate=TemplateSafe,finding=NameChanges,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=x"
-	if _, d := c.decide(roll.Intent{}); d.Reason != roll.ReasonConfigInvalid {
+	c.StatefulSet.Annotations[keys.AnnotationOverride] = "gate=TemplateSafe,finding=NameChanges,revision=etcd-b,until=2030-01-01T00:00:00Z,reason=x"
+	if _, d := c.decide(roll.Intent{}); d.Reason != rollout.ReasonConfigInvalid {
 		t.Errorf("a finding of another gate: %s", d)
 	}
 }
@@ -348,13 +352,13 @@ func TestAnOverrideForAnEarlierVersionStillWaivesItsFinding(t *testing.T) {
 			for _, m := range c.Members {
 				m.DBSize, m.Quota = 3<<30, 8000000000
 			}
-			var overrides []guard.Override
+			var overrides []snapshot.Override
 			for _, key := range test.keys {
-				overrides = append(overrides, guard.Override{
-					Gate: guard.ChangeSafe, Finding: key, Revision: observetest.NewRevision, Until: c.Now.Add(time.Hour), Reason: "why",
+				overrides = append(overrides, snapshot.Override{
+					Gate: guard.ChangeSafe, Finding: key, Revision: fixture.NewRevision, Until: c.Now.Add(time.Hour), Reason: "why",
 				})
 			}
-			c.StatefulSet.Annotations[events.AnnotationOverride] = stored.FormatOverrides(overrides)
+			c.StatefulSet.Annotations[keys.AnnotationOverride] = observe.FormatOverrides(overrides)
 			c.expect(test.others...)
 		})
 	}
@@ -369,7 +373,7 @@ func TestANewCauseGetsANewMessage(t *testing.T) {
 			t.Fatalf("not written: %s", d)
 		}
 		c.StatefulSet.Annotations = stored.StatusAnnotations(d.Write.Status)
-		c.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(d.Write.Record)
+		c.StatefulSet.Annotations[keys.AnnotationRollout], _ = stored.EncodeRecord(d.Write.Record)
 		if _, again := c.decide(roll.Intent{}); again.Write != nil {
 			t.Errorf("written twice: %s", again)
 		}
@@ -383,7 +387,7 @@ func TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet(t *testing.T) {
 	})
 	t.Run("a late rollback", func(t *testing.T) {
 		c := newChange(t, image("x/etcd:v3.7.3"), image("x/etcd:v3.6.16"))
-		c.StatefulSet.Status.CurrentRevision = observetest.NewRevision
+		c.StatefulSet.Status.CurrentRevision = fixture.NewRevision
 		for _, m := range c.Members {
 			m.Version = "3.7.3"
 		}
@@ -406,7 +410,7 @@ func TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet(t *testing.T) {
 	})
 	t.Run("an updated pod falls back", func(t *testing.T) {
 		c := newChange(t, nil, flags("--data-dir=/var/lib/etcd/moved"))
-		c.Pods["etcd-1"].Spec, c.Pods["etcd-1"].Labels[events.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, observetest.NewRevision
+		c.Pods["etcd-1"].Spec, c.Pods["etcd-1"].Labels[keys.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, fixture.NewRevision
 		c.expectEviction(string(guard.ChangeSafe))
 	})
 }
@@ -418,7 +422,7 @@ func TestWhatCannotBeReadAndDoesNotChangeIsANote(t *testing.T) {
 		t.Errorf("note %q, requests %q", note, c.Calls)
 	}
 	c.Fails["get serviceaccount etcd"] = []error{fmt.Errorf("timeout")}
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: time.Now}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(snapshot.Limits) members.API { return c.Cluster }, Clock: time.Now}
 	if _, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{}); err == nil {
 		t.Errorf("after a timeout: %s", d)
 	}
@@ -434,10 +438,10 @@ func TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted(t *testing.T) 
 	c := newChange(t, nil, sidecar("if then"))
 	_, d := c.decide(roll.Intent{})
 	f := d.Verdict.Get(guard.TemplateSafe)
-	if d.Outcome != roll.Blocked || f.Code != guard.CodeScriptUnreadable {
+	if d.Outcome != roll.Blocked || f.Code != snapshot.CodeScriptUnreadable {
 		t.Fatal(d)
 	}
-	c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: f.Setting.YAML()}}
+	c.StatefulSet.Annotations[keys.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: f.Setting.YAML()}}
 	c.expect()
 	sidecar("if  then")(&c.StatefulSet.Spec.Template.Spec)
 	if _, d := c.decide(roll.Intent{}); d.Outcome != roll.Blocked {
@@ -446,16 +450,16 @@ func TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted(t *testing.T) 
 }
 
 func TestNameAndPeerURLAreCheckedWhileTwoMembersAreDown(t *testing.T) {
-	for want, after := range map[guard.Code]edit{
-		guard.CodeNameChanges:     flags("--name=new-$(POD)"),
-		guard.CodePeerURLMismatch: flags("--listen-peer-urls=http://0.0.0.0:2390"),
+	for want, after := range map[snapshot.Code]edit{
+		snapshot.CodeNameChanges:     flags("--name=new-$(POD)"),
+		snapshot.CodePeerURLMismatch: flags("--listen-peer-urls=http://0.0.0.0:2390"),
 	} {
 		c := newChange(t, nil, after)
-		*c.Members[1], *c.Members[2] = observetest.Unreachable(), observetest.Unreachable()
+		*c.Members[1], *c.Members[2] = fixture.Unreachable(), fixture.Unreachable()
 		s, _ := c.decide(roll.Intent{})
 		for _, down := range []int{1, 2} {
 			found := s.Successors[down].Conflicts
-			if !slices.ContainsFunc(found, func(f guard.Conflict) bool { return f.Code == want }) {
+			if !slices.ContainsFunc(found, func(f snapshot.Conflict) bool { return f.Code == want }) {
 				t.Errorf("etcd-%d lacks %s: %+v", down, want, found)
 			}
 		}

@@ -15,10 +15,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -32,7 +33,7 @@ func (ca peerCA) sign(edit func(*x509.Certificate)) peerCA {
 	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	cert := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "peer"}, DNSNames: []string{"*.etcd.db.svc"},
-		NotBefore: observetest.Noon.Add(-time.Hour), NotAfter: observetest.Noon.Add(time.Hour),
+		NotBefore: fixture.Noon.Add(-time.Hour), NotAfter: fixture.Noon.Add(time.Hour),
 	}
 	if ca.cert == nil {
 		cert.IsCA, cert.BasicConstraintsValid, cert.Subject.CommonName, ca = true, true, "ca", peerCA{cert, key}
@@ -70,7 +71,7 @@ func withPeerTLS(t *testing.T, old *corev1.Secret, after edit) change {
 // Case ET-45 in test/cases.
 func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 	a, b := peerCA{}.sign(nil), peerCA{}.sign(nil)
-	expired := func(c *x509.Certificate) { c.NotAfter = observetest.Noon.Add(-time.Minute) }
+	expired := func(c *x509.Certificate) { c.NotAfter = fixture.Noon.Add(-time.Minute) }
 	good, wrongKey, noKey := a.secret(nil, a), a.secret(nil, a), a.secret(nil, a)
 	wrongKey.Data["tls.key"] = good.Data["tls.key"]
 	delete(noKey.Data, "tls.key")
@@ -96,7 +97,7 @@ func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 		"an allowed name":              {old: good, after: flags("--peer-cert-allowed-cn=x,peer")},
 		"it has expired":               {old: a.secret(expired, a), want: invalid},
 		"the new one has expired":      {old: good, next: a.secret(expired, a), want: invalid},
-		"it is not valid yet":          {old: good, next: a.secret(func(c *x509.Certificate) { c.NotBefore = observetest.Noon.Add(time.Minute) }, a), want: invalid},
+		"it is not valid yet":          {old: good, next: a.secret(func(c *x509.Certificate) { c.NotBefore = fixture.Noon.Add(time.Minute) }, a), want: invalid},
 		"the last name is missing":     {old: good, next: a.secret(func(c *x509.Certificate) { c.DNSNames = []string{"etcd-1.etcd.db.svc", "etcd-2.etcd.db.svc"} }, a), want: invalid},
 		"it is only for servers":       {old: good, next: a.secret(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }, a), want: invalid},
 		"another private key":          {old: good, next: wrongKey, want: invalid},
@@ -123,7 +124,7 @@ func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 	t.Run("an expired certificate also refuses an eviction", func(t *testing.T) {
 		c := withPeerTLS(t, a.secret(expired, a), nil)
 		c.expectEviction("--peer-cert-file")
-		c.Pods["etcd-1"].Status.Conditions[0].Status, *c.Members[1] = corev1.ConditionFalse, observetest.Unreachable()
+		c.Pods["etcd-1"].Status.Conditions[0].Status, *c.Members[1] = corev1.ConditionFalse, fixture.Unreachable()
 		c.expectEviction("") // it is down already
 	})
 	t.Run("without the permission", func(t *testing.T) {
@@ -171,9 +172,9 @@ func TestEachMemberIsAskedAsItsOwnPodSays(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newChange(t, test.before, test.after)
 			c.Secrets["a"], c.Secrets["b"] = a.secret(nil, a), b.secret(nil, b)
-			c.Secrets["password"] = observetest.OwnSecret(map[string][]byte{"password": []byte("x")})
-			c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: test.config}}
-			c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[events.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, observetest.NewRevision
+			c.Secrets["password"] = fixture.OwnSecret(map[string][]byte{"password": []byte("x")})
+			c.StatefulSet.Annotations[keys.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: test.config}}
+			c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[keys.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, fixture.NewRevision
 			s, d := c.decide(roll.Intent{})
 			var got []string
 			for _, e := range s.Connection().Endpoints {
@@ -185,7 +186,7 @@ func TestEachMemberIsAskedAsItsOwnPodSays(t *testing.T) {
 				}
 				got = append(got, route)
 			}
-			if want := []string{test.old, test.old, test.next}; !slices.Equal(got, want) || d.Step != roll.StepReplace {
+			if want := []string{test.old, test.old, test.next}; !slices.Equal(got, want) || d.Step != rollout.StepReplace {
 				t.Errorf("routes %q, want %q: %s", got, want, d)
 			}
 		})

@@ -4,32 +4,32 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // trap is a kind of log entry on which a later version of etcd crashes. All members store such an entry, and each one
 // replays it at every start until it has made a snapshot.
 type trap struct {
 	name    string // in the record
-	crashes guard.Version
+	crashes snapshot.Version
 	writes  func(c *Cluster, index int) bool // says that this running member may append such entries
-	code    guard.Code
+	code    snapshot.Code
 	entries string
 	endsAt  release.Feature // with which etcd no longer crashes; zero if there is none
 }
 
 var (
-	etcd36 = guard.Version{Major: 3, Minor: 6}
+	etcd36 = snapshot.Version{Major: 3, Minor: 6}
 
-	v2Trap = trap{name: "v2", crashes: etcd36, writes: (*Cluster).servesV2, code: guard.CodeV2Entries, entries: "requests of the v2 API (--enable-v2)"}
+	v2Trap = trap{name: "v2", crashes: etcd36, writes: (*Cluster).servesV2, code: snapshot.CodeV2Entries, entries: "requests of the v2 API (--enable-v2)"}
 	traps  = []trap{v2Trap, {
-		name: "3.5", crashes: guard.Version{Major: 3, Minor: 7}, writes: (*Cluster).runsBefore36, code: guard.CodeSnapshotNeeded,
+		name: "3.5", crashes: snapshot.Version{Major: 3, Minor: 7}, writes: (*Cluster).runsBefore36, code: snapshot.CodeSnapshotNeeded,
 		entries: "entries of etcd 3.5", endsAt: release.SkipsEntriesOf35,
 	}}
 )
 
 func (c *Cluster) runsBefore36(index int) bool {
-	return guard.ParseVersion(c.Member(index).Version).Before(etcd36)
+	return snapshot.ParseVersion(c.Member(index).Version).Before(etcd36)
 }
 
 // servesV2 needs no client of that API: such a member writes an entry for each request to /health.
@@ -49,21 +49,21 @@ func (c *Cluster) hasSource(t trap) bool {
 // exposed lists the members that have not made a snapshot since etcdroll has seen a source of these entries. It leaves
 // out a member whose metrics have never answered, because no cure would end its refusal. A restored backup has none of
 // these entries. But if it keeps the member IDs, it looks like a restart here, and a person must override the finding.
-func (c *Cluster) exposed(t trap) (members []guard.ID) {
+func (c *Cluster) exposed(t trap) (members []snapshot.ID) {
 	hasSource := c.hasSource(t)
 	members = slices.Clone(c.OldEntries[t.name])
 	for _, m := range c.Members {
-		switch v := guard.ParseVersion(m.Version); {
+		switch v := snapshot.ParseVersion(m.Version); {
 		case !m.Reached:
-		case v.AtLeast(t.crashes), !hasSource && m.MadeSnapshot == guard.Yes:
-			members = slices.DeleteFunc(members, func(id guard.ID) bool { return id == m.ID })
-		case hasSource && m.MadeSnapshot != guard.Unknown && !slices.Contains(members, m.ID):
+		case v.AtLeast(t.crashes), !hasSource && m.MadeSnapshot == snapshot.Yes:
+			members = slices.DeleteFunc(members, func(id snapshot.ID) bool { return id == m.ID })
+		case hasSource && m.MadeSnapshot != snapshot.Unknown && !slices.Contains(members, m.ID):
 			members = append(members, m.ID)
 		}
 	}
 	if leader := c.LeaderIndex(); leader >= 0 && c.Member(leader).Peers != nil { // forgets removed members
-		members = slices.DeleteFunc(members, func(id guard.ID) bool {
-			return !slices.ContainsFunc(c.Member(leader).Peers, func(p guard.Peer) bool { return p.ID == id })
+		members = slices.DeleteFunc(members, func(id snapshot.ID) bool {
+			return !slices.ContainsFunc(c.Member(leader).Peers, func(p snapshot.Peer) bool { return p.ID == id })
 		})
 	}
 	return members
@@ -75,8 +75,8 @@ func (c *Cluster) CountsSnapshots() bool {
 }
 
 // Exposed returns what to remember about the traps, because a member's count of snapshots ends at its restart.
-func (c *Cluster) Exposed() map[string][]guard.ID {
-	all := map[string][]guard.ID{}
+func (c *Cluster) Exposed() map[string][]snapshot.ID {
+	all := map[string][]snapshot.ID{}
 	for _, t := range traps {
 		if members := c.exposed(t); len(members) > 0 {
 			all[t.name] = members
@@ -87,12 +87,12 @@ func (c *Cluster) Exposed() map[string][]guard.ID {
 
 // upgradeTraps reports a new version that would crash on the member's log.
 func (c *comparison) upgradeTraps() {
-	target, member := guard.ParseVersion(c.next.Version()), c.Member(c.index)
+	target, member := snapshot.ParseVersion(c.next.Version()), c.Member(c.index)
 	if c.next.Set == c.Template { // and not the current revision, which an evicted pod gets
 		target = c.TargetVersion()
 	}
 	for _, t := range traps {
-		v := guard.ParseVersion(member.Version)
+		v := snapshot.ParseVersion(member.Version)
 		isNextMinor := v.Major == t.crashes.Major && v.Minor+1 == t.crashes.Minor // UpgradeSupported refuses a longer jump
 		atRisk := c.hasSource(t) || slices.Contains(c.exposed(t), member.ID)
 		if !isNextMinor || !atRisk || t.name == v2Trap.name && c.hasMemberOf(t.crashes) {
@@ -104,7 +104,7 @@ func (c *comparison) upgradeTraps() {
 			c.conflict(t.code, "", "the log of %s may hold %s, on which etcd %s crashes", c.pod(), t.entries, target.MajorMinor())
 			c.latest().MayEnd = !c.hasSource(t)
 		case !target.Known() && t.name == v2Trap.name && !sameMinor(c.old.Image(), c.next.Image()):
-			c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd, and its log may hold %s, on which etcd 3.6 crashes",
+			c.conflict(snapshot.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd, and its log may hold %s, on which etcd 3.6 crashes",
 				c.pod(), image, t.entries)
 			c.latest().MayEnd = !c.hasSource(t)
 		}
@@ -113,6 +113,6 @@ func (c *comparison) upgradeTraps() {
 
 // hasMemberOf says that the upgrade has begun. An old member with the v2 API can then crash the new ones, so it must
 // not stay.
-func (c *Cluster) hasMemberOf(version guard.Version) bool {
-	return slices.ContainsFunc(c.Members, func(m guard.Member) bool { return m.Reached && guard.ParseVersion(m.Version).AtLeast(version) })
+func (c *Cluster) hasMemberOf(version snapshot.Version) bool {
+	return slices.ContainsFunc(c.Members, func(m snapshot.Member) bool { return m.Reached && snapshot.ParseVersion(m.Version).AtLeast(version) })
 }

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // user checks that etcd can open its files, which it creates for their owner alone.
@@ -40,7 +40,7 @@ func (c *comparison) rootUser() {
 		switch {
 		case !isRoot, wasRoot && wasNamed == isNamed:
 		case isNamed:
-			c.conflict(guard.CodeCommandCannotRun, "runAsNonRoot",
+			c.conflict(snapshot.CodeCommandCannotRun, "runAsNonRoot",
 				"the kubelet cannot start container %s of the new %s, which has both runAsNonRoot and runAsUser: 0", next.Name, c.pod())
 			c.latest().SafeWay = "give that container another user, or runAsNonRoot: false"
 		case !getsUser:
@@ -66,7 +66,7 @@ func (c *comparison) userUnknown() {
 		return
 	}
 	if c.next.PodSecurity().FSGroup != nil && !c.skipsFiles() {
-		if applies, _ := c.appliesFSGroup(); applies == guard.Yes {
+		if applies, _ := c.appliesFSGroup(); applies == snapshot.Yes {
 			return
 		}
 	}
@@ -82,25 +82,25 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	byChown := fmt.Sprintf("%s, or let an init container chown the data directory to user %d, as root and with the capability CHOWN",
 		keep, user)
 	refuse := func(detail, safeWay string) {
-		c.conflict(guard.CodeDataNotWritable, "runAsUser",
+		c.conflict(snapshot.CodeDataNotWritable, "runAsUser",
 			"the new %s would run as %s, and only the present user may open its data directory%s", c.pod(), who, detail)
 		c.latest().SafeWay = safeWay
 	}
 	hasGroup := c.next.PodSecurity().FSGroup != nil
 	switch applies, kind := c.appliesFSGroup(); {
-	case !hasGroup && applies == guard.Yes:
+	case !hasGroup && applies == snapshot.Yes:
 		refuse("", "set securityContext.fsGroup, "+byChown)
-	case !hasGroup && applies == guard.Unknown:
+	case !hasGroup && applies == snapshot.Unknown:
 		refuse("", "set securityContext.fsGroup (which hostPath and NFS volumes ignore), "+byChown)
 	case !hasGroup:
 		refuse("", byChown)
-	case applies == guard.No:
+	case applies == snapshot.No:
 		refuse("; Kubernetes ignores fsGroup on "+kind+" volumes", byChown)
 	case owner == nil: // the template may only spell out the user of the image
 		c.notChecked("whether runAsUser is the user of the running image")
 	case c.skipsFiles():
 		refuse("; with the same fsGroup, fsGroupChangePolicy: OnRootMismatch leaves the files as they are", byChown)
-	case applies == guard.Unknown:
+	case applies == snapshot.Unknown:
 		c.notChecked("whether the data volume applies fsGroup, which the new user needs")
 	}
 }
@@ -140,10 +140,10 @@ func (c *comparison) owner() *int64 {
 }
 
 // appliesFSGroup says whether the kubelet gives all files of the member to the fsGroup. If not, it names the kind of volume.
-func (c *comparison) appliesFSGroup() (applies guard.Answer, kind string) {
+func (c *comparison) appliesFSGroup() (applies snapshot.Answer, kind string) {
 	volumes := c.next.DataSources()
 	if len(volumes) > 0 {
-		applies = guard.Yes
+		applies = snapshot.Yes
 	}
 	for _, v := range volumes {
 		var claimed corev1.PersistentVolumeSpec
@@ -152,11 +152,11 @@ func (c *comparison) appliesFSGroup() (applies guard.Answer, kind string) {
 		}
 		switch {
 		case v.HostPath != nil, claimed.HostPath != nil:
-			return guard.No, "hostPath"
+			return snapshot.No, "hostPath"
 		case v.NFS != nil, claimed.NFS != nil:
-			return guard.No, "NFS"
+			return snapshot.No, "NFS"
 		case claimed.Local == nil && !isCSIDisk(claimed):
-			applies = guard.Unknown
+			applies = snapshot.Unknown
 		}
 	}
 	return applies, ""

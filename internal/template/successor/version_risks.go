@@ -5,14 +5,14 @@ import (
 	"fmt"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // versions returns those of the member and of its successor. The zero value stands for one that is unknown.
-func (c *comparison) versions() (running, target guard.Version) {
-	running = cmp.Or(guard.ParseVersion(c.Member(c.index).Version), guard.ParseVersion(c.old.Version()))
-	target = guard.ParseVersion(c.next.Version())
+func (c *comparison) versions() (running, target snapshot.Version) {
+	running = cmp.Or(snapshot.ParseVersion(c.Member(c.index).Version), snapshot.ParseVersion(c.old.Version()))
+	target = snapshot.ParseVersion(c.next.Version())
 	switch {
 	case target.Known():
 	case c.old.Etcd.Container.Image == c.next.Etcd.Container.Image:
@@ -24,7 +24,7 @@ func (c *comparison) versions() (running, target guard.Version) {
 }
 
 // knowsPatchOf is false for a version that a rehearsal has found.
-func (c *comparison) knowsPatchOf(target guard.Version) bool {
+func (c *comparison) knowsPatchOf(target snapshot.Version) bool {
 	return c.next.Version() != "" || target != c.Snapshot.Template.Rehearsed
 }
 
@@ -48,7 +48,7 @@ func (c *comparison) knownCorruption() {
 }
 
 // catchOf continues the advice to use this version, if the pod would not run on that tag of its image.
-func (c *comparison) catchOf(advised guard.Version) string {
+func (c *comparison) catchOf(advised snapshot.Version) string {
 	now, then := c.next.Image(), c.next.Image()
 	then.Version = advised
 	if now.IsBare() || !then.IsBare() {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // workTimeout is longer than metricsTimeout, because without an answer a busy member counts as dead.
@@ -52,7 +52,7 @@ func finish(ctx context.Context, sessions []*session, end time.Time) {
 // mayBeBusy says that a call has failed for another cause than our certificate or password.
 func (s *session) mayBeBusy() bool {
 	isUnexplained := func(f *Failure) bool {
-		return f != nil && f.Problem != guard.CertificateRefused && !credentialsRefused(f)
+		return f != nil && f.Problem != snapshot.CertificateRefused && !credentialsRefused(f)
 	}
 	failures := []*Failure{s.loginFailure, s.statusFailure, s.readFailure, s.lastStatusFailure}
 	return s.client != nil && slices.ContainsFunc(failures, isUnexplained)
@@ -86,8 +86,8 @@ func snapshotReceivers(ctx context.Context, sessions []*session) func() []int {
 
 // podsOfMembers finds the index of each member's pod. A silent member has not said its ID, so the member list must show
 // it: by the name or address of the pod, or because only one pod and one member are left.
-func podsOfMembers(sessions []*session, peers []guard.Peer) map[guard.ID]int {
-	podOf := map[guard.ID]int{}
+func podsOfMembers(sessions []*session, peers []snapshot.Peer) map[snapshot.ID]int {
+	podOf := map[snapshot.ID]int{}
 	var silent []etcd.Endpoint
 	for _, s := range sessions {
 		if s.identified {
@@ -96,7 +96,7 @@ func podsOfMembers(sessions []*session, peers []guard.Peer) map[guard.ID]int {
 			silent = append(silent, s.endpoint)
 		}
 	}
-	var left []guard.ID
+	var left []snapshot.ID
 	for _, peer := range peers {
 		if _, hasAnswered := podOf[peer.ID]; hasAnswered {
 			continue
@@ -115,7 +115,7 @@ func podsOfMembers(sessions []*session, peers []guard.Peer) map[guard.ID]int {
 }
 
 // isListedAs also looks at the URL, because a new member has no name until it has applied its first snapshot.
-func isListedAs(e etcd.Endpoint, peer guard.Peer) bool {
+func isListedAs(e etcd.Endpoint, peer snapshot.Peer) bool {
 	if peer.Name != "" && peer.Name == e.PodName {
 		return true
 	}

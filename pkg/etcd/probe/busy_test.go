@@ -14,8 +14,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // withMetrics serves HTTP and gRPC behind one tunnel, as etcd does on its client port. It counts the HTTP requests.
@@ -88,11 +88,11 @@ func TestTheMetricsSayWhyAMemberDoesNotAnswer(t *testing.T) {
 			e := endpointsOf(fakes)
 			e[0], e[2] = withMetrics(e[0], c.leader, new(atomic.Int32)), withMetrics(e[2], c.own, new(atomic.Int32))
 			r := probeFakesAt(t, e)
-			s := guard.Snapshot{Members: r.Members}
+			s := snapshot.Snapshot{Members: r.Members}
 			if s.Busy(2) != c.want || s.Busy(0)+s.Busy(1) != "" {
 				t.Errorf("busy: %q, %q and %q, want only the last to be %q", s.Busy(0), s.Busy(1), s.Busy(2), c.want)
 			}
-			said := fmt.Sprint(judge(r, guard.HealthOnly).Causes())
+			said := fmt.Sprint(judge(r, snapshot.HealthOnly).Causes())
 			if c.want != "" && !strings.Contains(said, "etcd-2 "+c.want) {
 				t.Errorf("the gates say: %s", said)
 			}
@@ -106,7 +106,7 @@ func TestNobodyAsksWhetherAHealthyMemberIsBusy(t *testing.T) {
 	for i := range e {
 		e[i] = withMetrics(e[i], "", &requests)
 	}
-	if r := probeFakesAt(t, e); r.Members[2].Read != guard.Yes || requests.Load() > 0 {
+	if r := probeFakesAt(t, e); r.Members[2].Read != snapshot.Yes || requests.Load() > 0 {
 		t.Errorf("%d requests for metrics; %+v", requests.Load(), r.Members[2])
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // podDNSName is the name in the certificate of a member.
@@ -34,10 +34,10 @@ func TestCertificateIsCheckedAgainstTheNameNotTheAddress(t *testing.T) {
 	e := newFakeMemberWithCertificate(t, ca, ca.issue(t, "etcd", inOneHour(), podDNSName))
 	e.TLS = &tls.Config{RootCAs: ca.pool(), ServerName: podDNSName, Certificates: []tls.Certificate{ca.issue(t, "ops", inOneHour())}}
 	r := newPatientProber().Probe(t.Context(), []etcd.Endpoint{e}, etcd.Credentials{})
-	if m := r.Members[0]; !m.Reached || m.Read != guard.Yes || m.Problem != guard.NoProblem {
+	if m := r.Members[0]; !m.Reached || m.Read != snapshot.Yes || m.Problem != snapshot.NoProblem {
 		t.Errorf("member: %+v", m)
 	}
-	if got := newPatientProber().Leads(t.Context(), e, etcd.Credentials{}); got != guard.Yes {
+	if got := newPatientProber().Leads(t.Context(), e, etcd.Credentials{}); got != snapshot.Yes {
 		t.Errorf("leads: %v, want yes", got)
 	}
 }
@@ -68,7 +68,7 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 			e := newFakeMemberWithCertificate(t, ca, c.member)
 			e.TLS = c.client
 			m := newPatientProber().Probe(t.Context(), []etcd.Endpoint{e}, etcd.Credentials{}).Members[0]
-			if m.Reached || m.Read == guard.Yes || m.Problem != guard.CertificateRefused || !isRecorded(t, "", m.Detail) {
+			if m.Reached || m.Read == snapshot.Yes || m.Problem != snapshot.CertificateRefused || !isRecorded(t, "", m.Detail) {
 				t.Errorf("member: %+v", m)
 			}
 			wantCause(t, e, m.Detail, c.cause)
@@ -97,17 +97,17 @@ func TestMissingOrUnexpectedTLSIsExplained(t *testing.T) {
 	plain.TLS = &tls.Config{RootCAs: ca.pool(), ServerName: podDNSName}
 	secure := newFakeMemberWithCertificate(t, ca, ca.issue(t, "etcd", inOneHour(), podDNSName))
 	silent := etcd.Endpoint{Address: silentAddress(t), TLS: plain.TLS}
-	plainHTTP := guard.Setting{Key: "tls.enabled", Value: "false"}
+	plainHTTP := snapshot.Setting{Key: "tls.enabled", Value: "false"}
 	closing := etcd.Endpoint{Address: closesAtOnce(t), TLS: plain.TLS}
 	for name, c := range map[string]struct {
 		endpoint etcd.Endpoint
-		problem  guard.Problem
-		setting  guard.Setting
+		problem  snapshot.Problem
+		setting  snapshot.Setting
 	}{
-		"TLS, but the member answers in plain HTTP":         {plain, guard.OtherProblem, plainHTTP},
-		"plain HTTP, but the member expects TLS":            {secure, guard.Unreachable, guard.Setting{}},
-		"TLS, but the member never answers":                 {silent, guard.TimedOut, guard.Setting{}},
-		"TLS, but the member closes the connection at once": {closing, guard.Unreachable, plainHTTP},
+		"TLS, but the member answers in plain HTTP":         {plain, snapshot.OtherProblem, plainHTTP},
+		"plain HTTP, but the member expects TLS":            {secure, snapshot.Unreachable, snapshot.Setting{}},
+		"TLS, but the member never answers":                 {silent, snapshot.TimedOut, snapshot.Setting{}},
+		"TLS, but the member closes the connection at once": {closing, snapshot.Unreachable, plainHTTP},
 	} {
 		r := newQuickProber().Probe(t.Context(), []etcd.Endpoint{c.endpoint}, etcd.Credentials{})
 		if m := r.Members[0]; m.Reached || m.Problem != c.problem || m.Setting != c.setting || !isRecorded(t, name, m.Detail) {

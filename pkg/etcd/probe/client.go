@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // memberClient makes calls to one member, over one connection.
@@ -38,15 +38,15 @@ type memberClient struct {
 // member or repeat it. The client connects at the first call.
 func newClient(e etcd.Endpoint, credentials etcd.Credentials, timeout time.Duration) (*memberClient, *Failure) {
 	if e.Absent {
-		return nil, &Failure{Problem: guard.Unreachable, Call: "connect", Text: "the pod has no address or has ended"}
+		return nil, &Failure{Problem: snapshot.Unreachable, Call: "connect", Text: "the pod has no address or has ended"}
 	}
 	if e.TLS != nil && e.TLS.InsecureSkipVerify {
-		return nil, &Failure{Problem: guard.CertificateRefused, Call: "connect", Text: "verification of certificates is switched off, which is not allowed"}
+		return nil, &Failure{Problem: snapshot.CertificateRefused, Call: "connect", Text: "verification of certificates is switched off, which is not allowed"}
 	}
 	state := &connectionState{}
 	conn, err := grpc.NewClient("passthrough:///"+e.Address, state.dialOptions(e)...)
 	if err != nil {
-		return nil, &Failure{Problem: guard.OtherProblem, Call: "connect", Text: err.Error(), cause: err}
+		return nil, &Failure{Problem: snapshot.OtherProblem, Call: "connect", Text: err.Error(), cause: err}
 	}
 	return &memberClient{endpoint: e, credentials: credentials, timeout: timeout, conn: conn, state: state}, nil
 }
@@ -138,23 +138,23 @@ func call[Response any](ctx context.Context, c *memberClient, name string,
 const authenticate = "Authenticate"
 
 // authenticate asks for a token. The result also shows whether authentication is enabled in etcd.
-func (c *memberClient) authenticate(ctx context.Context, user, password string) (token string, enabled guard.Answer, failure *Failure) {
+func (c *memberClient) authenticate(ctx context.Context, user, password string) (token string, enabled snapshot.Answer, failure *Failure) {
 	answer, failure := call(ctx, c, authenticate, func(api etcdAPI, ctx context.Context) (*clientv3.AuthenticateResponse, error) {
 		return api.Authenticate(ctx, user, password)
 	})
 	switch {
 	case failure == nil:
-		return answer.Token, guard.Yes, nil
+		return answer.Token, snapshot.Yes, nil
 	case errors.Is(failure, rpctypes.ErrAuthNotEnabled):
-		return "", guard.No, nil
-	case failure.Problem == guard.Unauthenticated:
-		return "", guard.Yes, failure
+		return "", snapshot.No, nil
+	case failure.Problem == snapshot.Unauthenticated:
+		return "", snapshot.Yes, failure
 	}
-	return "", guard.Unknown, failure
+	return "", snapshot.Unknown, failure
 }
 
 // logIn gets a token if there is a password.
-func (c *memberClient) logIn(ctx context.Context) (enabled guard.Answer, failure *Failure) {
+func (c *memberClient) logIn(ctx context.Context) (enabled snapshot.Answer, failure *Failure) {
 	if c.credentials.Password != "" {
 		c.token, enabled, failure = c.authenticate(ctx, c.credentials.User, c.credentials.Password)
 	}
@@ -174,16 +174,16 @@ func (c *memberClient) status(ctx context.Context) (*pb.StatusResponse, *Failure
 
 // peers returns the member list of this member. The read is serializable, so this member
 // answers it alone, and even without a quorum.
-func (c *memberClient) peers(ctx context.Context) ([]guard.Peer, *Failure) {
+func (c *memberClient) peers(ctx context.Context) ([]snapshot.Peer, *Failure) {
 	answer, failure := call(ctx, c, "MemberList", func(api etcdAPI, ctx context.Context) (*clientv3.MemberListResponse, error) {
 		return api.MemberList(ctx, clientv3.WithSerializable())
 	})
 	if failure != nil {
 		return nil, failure
 	}
-	peers := make([]guard.Peer, 0, len(answer.Members))
+	peers := make([]snapshot.Peer, 0, len(answer.Members))
 	for _, m := range answer.Members {
-		peers = append(peers, guard.Peer{ID: guard.ID(m.ID), Name: m.Name, Learner: m.IsLearner, URLs: strings.Join(m.PeerURLs, ",")})
+		peers = append(peers, snapshot.Peer{ID: snapshot.ID(m.ID), Name: m.Name, Learner: m.IsLearner, URLs: strings.Join(m.PeerURLs, ",")})
 	}
 	return peers, nil
 }
@@ -196,7 +196,7 @@ const readKey = "etcdroll"
 // a login, this error can also mean that the name in the client certificate is not an etcd
 // user. Then read asks for the list of users, for which only a user gets "permission denied".
 func (c *memberClient) read(ctx context.Context) *Failure {
-	isDenied := func(f *Failure) bool { return f != nil && f.Problem == guard.PermissionDenied }
+	isDenied := func(f *Failure) bool { return f != nil && f.Problem == snapshot.PermissionDenied }
 	_, failure := c.count(ctx, readKey)
 	if isDenied(failure) && c.token == "" {
 		_, failure = call(ctx, c, "UserList", etcdAPI.UserList)
@@ -219,34 +219,34 @@ func (c *memberClient) count(ctx context.Context, key string, options ...clientv
 }
 
 // alarms returns the alarms of the whole cluster.
-func (c *memberClient) alarms(ctx context.Context) ([]guard.Alarm, *Failure) {
+func (c *memberClient) alarms(ctx context.Context) ([]snapshot.Alarm, *Failure) {
 	answer, failure := call(ctx, c, "Alarm", etcdAPI.AlarmList)
 	if failure != nil {
 		return nil, failure
 	}
-	var raised []guard.Alarm
+	var raised []snapshot.Alarm
 	for _, a := range answer.Alarms {
 		kind, text := alarmKind(a.Alarm)
-		raised = append(raised, guard.Alarm{Member: guard.ID(a.MemberID), Kind: kind, Text: text})
+		raised = append(raised, snapshot.Alarm{Member: snapshot.ID(a.MemberID), Kind: kind, Text: text})
 	}
 	return raised, nil
 }
 
 // alarmKind returns the kind of the alarm, and its name for messages.
-func alarmKind(t pb.AlarmType) (guard.AlarmKind, string) {
+func alarmKind(t pb.AlarmType) (snapshot.AlarmKind, string) {
 	switch t {
 	case pb.AlarmType_NOSPACE:
-		return guard.AlarmNoSpace, t.String()
+		return snapshot.AlarmNoSpace, t.String()
 	case pb.AlarmType_CORRUPT:
-		return guard.AlarmCorrupt, t.String()
+		return snapshot.AlarmCorrupt, t.String()
 	}
-	return guard.AlarmOther, fmt.Sprintf("unknown alarm type %d", t)
+	return snapshot.AlarmOther, fmt.Sprintf("unknown alarm type %d", t)
 }
 
 // authEnabled finds out whether authentication is enabled in etcd, from the error of a login without a name. It
 // must not call AuthStatus, which adds an entry to the raft log: members before 3.5 end with a panic when they
 // read this entry, also after each restart.
-func (c *memberClient) authEnabled(ctx context.Context) guard.Answer {
+func (c *memberClient) authEnabled(ctx context.Context) snapshot.Answer {
 	_, enabled, _ := c.authenticate(ctx, "", "")
 	return enabled
 }

@@ -7,15 +7,15 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // DisarmNoSpace asks the member at the endpoint to disarm the NOSPACE alarm that the member with the ID
 // raisedBy has raised. It needs a quorum. It is no error if the alarm is gone already.
 //
 // The request always names the type, so that it never disarms CORRUPT.
-func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, raisedBy guard.ID) error {
+func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, raisedBy snapshot.ID) error {
 	return p.Administer(ctx, e, credentials, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(raisedBy), Alarm: pb.AlarmType_NOSPACE})
 }
 

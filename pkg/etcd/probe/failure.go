@@ -19,15 +19,15 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Failure explains why a call to a member failed.
 type Failure struct {
-	Problem guard.Problem
-	Call    string        // name of the call in etcd's API
-	Text    string        // what went wrong
-	Setting guard.Setting // that may solve the problem
+	Problem snapshot.Problem
+	Call    string           // name of the call in etcd's API
+	Text    string           // what went wrong
+	Setting snapshot.Setting // that may solve the problem
 	cause   error
 	alert   string
 }
@@ -84,36 +84,36 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 	if call == authenticate && !errors.As(err, new(rpctypes.EtcdError)) {
 		text = "failed with code " + code.String() // another program may have answered, and its text may contain the password
 	}
-	f := &Failure{Problem: guard.OtherProblem, Call: call, Text: text, cause: err}
+	f := &Failure{Problem: snapshot.OtherProblem, Call: call, Text: text, cause: err}
 	var noConnection Failure
 	if !sent {
 		noConnection = c.explainNoConnection(code, took)
 	}
 	switch {
 	case isUnauthenticated(err):
-		f.Problem, f.Text = guard.Unauthenticated, fmt.Sprintf("%s (asked %s)", text, c.credentials)
+		f.Problem, f.Text = snapshot.Unauthenticated, fmt.Sprintf("%s (asked %s)", text, c.credentials)
 	case isPermissionDenied(err):
-		f.Problem, f.Text = guard.PermissionDenied, fmt.Sprintf("permission denied (asked %s)", c.credentials)
+		f.Problem, f.Text = snapshot.PermissionDenied, fmt.Sprintf("permission denied (asked %s)", c.credentials)
 	case code == codes.Canceled:
 		f.Text = "cancelled by the caller"
 	case noConnection.Text != "":
 		*f = noConnection
 		f.Call, f.cause = call, errors.Join(err, noConnection.cause)
 	case code == codes.DeadlineExceeded:
-		f.Problem, f.Text = guard.TimedOut, "no answer within "+roundedText(took)
+		f.Problem, f.Text = snapshot.TimedOut, "no answer within "+roundedText(took)
 	case strings.HasPrefix(text, "request timed out"): // etcd has answered that it could not finish in time
-		f.Problem = guard.TimedOut
+		f.Problem = snapshot.TimedOut
 	case code == codes.Unavailable && !strings.HasPrefix(rpctypes.ErrorDesc(err), "etcdserver: "): // the error is not from etcd
-		f.Problem, f.Text = guard.Unreachable, c.explainBroken(text)
+		f.Problem, f.Text = snapshot.Unreachable, c.explainBroken(text)
 	}
 	return f
 }
 
 // notAsked returns the Failure of a call that was not made because its context had ended.
 func (c *memberClient) notAsked(call string, err error) *Failure {
-	f := &Failure{Problem: guard.TimedOut, Call: call, Text: "not asked, because no time was left", cause: err}
+	f := &Failure{Problem: snapshot.TimedOut, Call: call, Text: "not asked, because no time was left", cause: err}
 	if errors.Is(err, context.Canceled) {
-		f.Problem, f.Text = guard.OtherProblem, "cancelled by the caller"
+		f.Problem, f.Text = snapshot.OtherProblem, "cancelled by the caller"
 	}
 	return f
 }
@@ -134,9 +134,9 @@ func (c *memberClient) explainNoConnection(code codes.Code, took time.Duration) 
 	case c.hasSentCall.Load(): // an earlier call found a connection
 		return Failure{}
 	case !tcpConnected:
-		return Failure{Problem: guard.TimedOut, Text: fmt.Sprintf("no connection to %s within %s", address, roundedText(took))}
+		return Failure{Problem: snapshot.TimedOut, Text: fmt.Sprintf("no connection to %s within %s", address, roundedText(took))}
 	case code == codes.DeadlineExceeded:
-		return Failure{Problem: guard.TimedOut, Text: fmt.Sprintf("%s accepted the connection but did not answer within %s", address, roundedText(took))}
+		return Failure{Problem: snapshot.TimedOut, Text: fmt.Sprintf("%s accepted the connection but did not answer within %s", address, roundedText(took))}
 	}
 	return Failure{}
 }
@@ -159,7 +159,7 @@ func isDialError(err error) bool {
 // explainCause explains why no TCP connection was made or why the TLS handshake failed, and what to do.
 func (c *memberClient) explainCause(cause error) Failure {
 	const ifPlain = "; if etcd serves plain HTTP, set tls.enabled to false"
-	address, withoutTLS := c.endpoint.Address, guard.Setting{Key: "tls.enabled", Value: "false"}
+	address, withoutTLS := c.endpoint.Address, snapshot.Setting{Key: "tls.enabled", Value: "false"}
 	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), address)
 	wrongName, isWrongName := errors.AsType[x509.HostnameError](cause)
 	unverified, isUnverified := errors.AsType[*tls.CertificateVerificationError](cause)
@@ -167,23 +167,23 @@ func (c *memberClient) explainCause(cause error) Failure {
 	case isDialError(cause):
 		dial, _ := errors.AsType[*net.OpError](cause)
 		why := strings.TrimPrefix(cmp.Or(dial.Err, cause).Error(), "connect: ")
-		return Failure{Problem: guard.Unreachable, Text: "no connection to " + address + ": " + why}
+		return Failure{Problem: snapshot.Unreachable, Text: "no connection to " + address + ": " + why}
 	case isAlert(cause):
 		_, alert, _ := strings.Cut(cause.Error(), "tls: ")
-		return Failure{Problem: guard.CertificateRefused, Text: address + " refused our client certificate: " + alert, alert: alert}
+		return Failure{Problem: snapshot.CertificateRefused, Text: address + " refused our client certificate: " + alert, alert: alert}
 	case isWrongName:
 		why := strings.TrimPrefix(wrongName.Error(), "x509: ")
-		return Failure{Problem: guard.CertificateRefused, Text: refused + ": name mismatch, " + why + "; set tls.serverName to a name in the certificate"}
+		return Failure{Problem: snapshot.CertificateRefused, Text: refused + ": name mismatch, " + why + "; set tls.serverName to a name in the certificate"}
 	case isUnverified:
-		return Failure{Problem: guard.CertificateRefused, Text: refused + ": " + safetext.Verification(unverified.Err, time.Now())}
+		return Failure{Problem: snapshot.CertificateRefused, Text: refused + ": " + safetext.Verification(unverified.Err, time.Now())}
 	case errors.As(cause, new(tls.RecordHeaderError)):
-		return Failure{Problem: guard.OtherProblem, Text: address + " does not speak TLS" + ifPlain, Setting: withoutTLS}
+		return Failure{Problem: snapshot.OtherProblem, Text: address + " does not speak TLS" + ifPlain, Setting: withoutTLS}
 	case errors.Is(cause, io.EOF), errors.Is(cause, syscall.ECONNRESET): // etcd closes a connection whose protocol it does not know
-		return Failure{Problem: guard.Unreachable, Text: address + " closed the connection in the TLS handshake" + ifPlain, Setting: withoutTLS}
+		return Failure{Problem: snapshot.Unreachable, Text: address + " closed the connection in the TLS handshake" + ifPlain, Setting: withoutTLS}
 	case errors.Is(cause, context.DeadlineExceeded):
-		return Failure{Problem: guard.TimedOut, Text: address + " did not finish the TLS handshake"}
+		return Failure{Problem: snapshot.TimedOut, Text: address + " did not finish the TLS handshake"}
 	}
-	return Failure{Problem: guard.Unreachable, Text: fmt.Sprintf("TLS handshake with %s: %s", address, cause)}
+	return Failure{Problem: snapshot.Unreachable, Text: fmt.Sprintf("TLS handshake with %s: %s", address, cause)}
 }
 
 // etcdMessage returns the text of an error without gRPC's and etcd's prefixes.

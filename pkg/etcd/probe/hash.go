@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 const (
@@ -23,17 +23,17 @@ const (
 // Hashes asks members of one cluster for hashes of their data at one revision. A member applies no write while it
 // hashes, so Hashes asks one at a time, and a second time only if a compaction has made its hash incomparable. The result
 // lacks the members that gave none, and may still have some that cannot be compared.
-func (p Prober) Hashes(ctx context.Context, endpoints []etcd.Endpoint, credentials etcd.Credentials) map[guard.ID]etcd.Hash {
+func (p Prober) Hashes(ctx context.Context, endpoints []etcd.Endpoint, credentials etcd.Credentials) map[snapshot.ID]snapshot.Hash {
 	p = p.withDefaults()
 	sessions := newSessions(endpoints, credentials, p.CallTimeout)
 	defer closeSessions(sessions)
 	askAll(sessions, func(s *session) { s.identify(ctx) })
 	answering := leaderFirst(sessions) // which gives the followers time to reach the revision
 
-	hashes := map[guard.ID]etcd.Hash{}
+	hashes := map[snapshot.ID]snapshot.Hash{}
 	revision, compacted := int64(0), int64(neverCompacted)
 	isCompared := func(s *session) bool {
-		return hashes[s.member.ID].ComparableTo(etcd.Hash{Revision: revision, Compacted: compacted})
+		return hashes[s.member.ID].ComparableTo(snapshot.Hash{Revision: revision, Compacted: compacted})
 	}
 	needsRevision := true
 	for attempt := range hashAttempts {
@@ -54,7 +54,7 @@ func (p Prober) Hashes(ctx context.Context, endpoints []etcd.Endpoint, credentia
 				needsRevision = needsRevision || h.Revision != revision
 			case errors.Is(failure, rpctypes.ErrCompacted):
 				needsRevision = true
-			case failure.Problem == guard.TimedOut: // the member may still hash, so the next would be the second to stall
+			case failure.Problem == snapshot.TimedOut: // the member may still hash, so the next would be the second to stall
 				return hashes
 			}
 		}
@@ -78,13 +78,13 @@ func commonRevision(ctx context.Context, sessions []*session) int64 {
 
 // hash fails with ErrCompacted unless the revision lies above the member's compaction, or is its latest. For its compact
 // revision, etcd would return the hash that it has cached at the compaction, whatever has happened to the file since.
-func (c *memberClient) hash(ctx context.Context, revision int64) (etcd.Hash, *Failure) {
+func (c *memberClient) hash(ctx context.Context, revision int64) (snapshot.Hash, *Failure) {
 	asked := revision
 	_, failure := c.count(ctx, readKey, clientv3.WithSerializable(), clientv3.WithRev(revision-1))
 	if failure != nil && errors.Is(failure, rpctypes.ErrCompacted) && c.isAt(ctx, revision) {
 		asked = 0 // stands for the latest one, and is never answered from the cache
 	} else if failure != nil {
-		return etcd.Hash{}, failure
+		return snapshot.Hash{}, failure
 	}
 	defer func(usual time.Duration) { c.timeout = usual }(c.timeout)
 	c.timeout = hashTimeout
@@ -92,16 +92,16 @@ func (c *memberClient) hash(ctx context.Context, revision int64) (etcd.Hash, *Fa
 		return api.HashKV(ctx, thisMember, asked)
 	})
 	if failure != nil {
-		return etcd.Hash{}, failure
+		return snapshot.Hash{}, failure
 	}
 	if asked == 0 {
 		revision = sum.Header.GetRevision()
 	}
 	keys, failure := c.count(ctx, "", clientv3.WithFromKey(), clientv3.WithSerializable(), clientv3.WithRev(revision))
 	if failure != nil {
-		return etcd.Hash{}, failure
+		return snapshot.Hash{}, failure
 	}
-	return etcd.Hash{Sum: sum.Hash, Revision: revision, Compacted: sum.CompactRevision, Keys: keys}, nil
+	return snapshot.Hash{Sum: sum.Hash, Revision: revision, Compacted: sum.CompactRevision, Keys: keys}, nil
 }
 
 func (c *memberClient) isAt(ctx context.Context, revision int64) bool {

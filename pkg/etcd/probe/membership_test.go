@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -19,7 +20,7 @@ func TestDifferentLeadersFailTheGates(t *testing.T) {
 	if r.Commit != 0 {
 		t.Errorf("commit index %d, want 0, because the leader is unknown", r.Commit)
 	}
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 1}), guard.LeaderAgreed, guard.CaughtUp)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 1}), guard.LeaderAgreed, guard.CaughtUp)
 }
 
 // Case ET-04 in test/cases.
@@ -27,7 +28,7 @@ func TestDifferentClusterIDFailsTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Header.ClusterId = 1
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 2})
+	v := judge(r, snapshot.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.MembershipMatches)
 	wantFinding(t, v.Get(guard.MembershipMatches), []int{1}, " 1")
 }
@@ -42,7 +43,7 @@ func TestMemberThatNeverStartedFailsTheGates(t *testing.T) {
 		f.peers = peers
 	}
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 2})
+	v := judge(r, snapshot.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.QuorumRemains)
 	wantFinding(t, v.Get(guard.MembershipMatches), []int{0, 1, 2}, "4d")
 }
@@ -54,7 +55,7 @@ func TestLearnerInOneMemberListFailsTheGate(t *testing.T) {
 	fakes[1].peers = slices.Concat(fakes[0].peers, []*pb.Member{{ID: 5, Name: "extra", IsLearner: true}})
 	fakes[2].status.IsLearner = true
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 0})
+	v := judge(r, snapshot.Plan{Pod: 0})
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.NoLearners, guard.QuorumRemains)
 	wantFinding(t, v.Get(guard.NoLearners), []int{1, 2}, " 5", "etcd-2")
 }
@@ -67,7 +68,7 @@ func TestRemovedMemberInOneMemberListFailsTheGate(t *testing.T) {
 	fakes[2].peers = slices.Concat(fakes[0].peers, []*pb.Member{{ID: 5, Name: "removed"}})
 	fakes[1].peers = []*pb.Member{fakes[0].peers[2], fakes[0].peers[1], fakes[0].peers[0]}
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 1})
+	v := judge(r, snapshot.Plan{Pod: 1})
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.QuorumRemains) // of four voters, three are a quorum
 	if f := v.Get(guard.MembershipMatches); !strings.HasPrefix(f.Measured, "etcd-2 ") {
 		t.Errorf("measured %q", f.Measured)
@@ -82,7 +83,7 @@ func TestVersionComesFromTheMembers(t *testing.T) {
 		fakes[i].status.Version = v
 	}
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 2})
+	v := judge(r, snapshot.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.UpgradeSupported)
 	wantFinding(t, v.Get(guard.UpgradeSupported), nil, "3.4.30", "3.6.16")
 }

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 const (
@@ -22,20 +22,20 @@ const (
 
 // metrics are what only the metrics of a member say. The zero value says nothing.
 type metrics struct {
-	activePeers  []guard.ID
-	madeSnapshot guard.Answer
-	memory       guard.Memory
+	activePeers  []snapshot.ID
+	madeSnapshot snapshot.Answer
+	memory       snapshot.Memory
 
 	// What the member is doing. A defragmentation locks the database, which Status needs. A member that needs a
 	// snapshot answers no read until it has applied it, and after a start it does not even serve its metrics.
 	defragments      bool
 	receivesSnapshot bool
-	sendsSnapshotTo  []guard.ID
+	sendsSnapshotTo  []snapshot.ID
 }
 
 // addMetrics asks for the active peers, the snapshots and the memory. A failure is not the member's fault, because etcd
 // can serve its metrics on another port.
-func addMetrics(ctx context.Context, e etcd.Endpoint, member *guard.Member) {
+func addMetrics(ctx context.Context, e etcd.Endpoint, member *snapshot.Member) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
 	m := readMetrics(ctx, e, member.ID)
@@ -43,7 +43,7 @@ func addMetrics(ctx context.Context, e etcd.Endpoint, member *guard.Member) {
 }
 
 // readMetrics asks on the client port. The metrics need no login, so no password is sent.
-func readMetrics(ctx context.Context, e etcd.Endpoint, self guard.ID) metrics {
+func readMetrics(ctx context.Context, e etcd.Endpoint, self snapshot.ID) metrics {
 	found, status := requestMetrics(ctx, e, authorityOf(e), self)
 	if status == http.StatusMisdirectedRequest { // etcd's --host-whitelist lacks the name, but may have the address
 		found, _ = requestMetrics(ctx, e, e.Address, self)
@@ -52,7 +52,7 @@ func readMetrics(ctx context.Context, e etcd.Endpoint, self guard.ID) metrics {
 }
 
 // requestMetrics sends one request with this Host header. The status is 0 without a response.
-func requestMetrics(ctx context.Context, e etcd.Endpoint, host string, self guard.ID) (found metrics, status int) {
+func requestMetrics(ctx context.Context, e etcd.Endpoint, host string, self snapshot.ID) (found metrics, status int) {
 	conn, err := new(connectionState).dialer(e)(ctx, e.Address)
 	if err != nil {
 		return metrics{}, 0
@@ -81,7 +81,7 @@ func requestMetrics(ctx context.Context, e etcd.Endpoint, host string, self guar
 }
 
 // parseMetrics needs the whole text. A peer that was never connected has no line, so a text that breaks off says nothing.
-func parseMetrics(text io.Reader, self guard.ID) (m metrics) {
+func parseMetrics(text io.Reader, self snapshot.ID) (m metrics) {
 	lines := bufio.NewScanner(text)
 	for lines.Scan() {
 		if m.add(lines.Bytes(), self) != nil {
@@ -95,7 +95,7 @@ func parseMetrics(text io.Reader, self guard.ID) (m metrics) {
 }
 
 // add takes one line. A value that is no number counts as 0, but for a peer it is an error, because 0 is evidence there.
-func (m *metrics) add(line []byte, self guard.ID) error {
+func (m *metrics) add(line []byte, self snapshot.ID) error {
 	series, text, _ := bytes.Cut(line, []byte(" "))
 	name, labels, _ := bytes.Cut(series, []byte("{"))
 	value, err := strconv.ParseFloat(string(text), 64)
@@ -109,9 +109,9 @@ func (m *metrics) add(line []byte, self guard.ID) error {
 	case "process_resident_memory_bytes":
 		m.memory.Resident = amountOr(value, 0)
 	case "etcd_debugging_snap_save_total_duration_seconds_count": // since the start of the member
-		m.madeSnapshot = guard.No
+		m.madeSnapshot = snapshot.No
 		if value > 0 {
-			m.madeSnapshot = guard.Yes
+			m.madeSnapshot = snapshot.Yes
 		}
 	case "etcd_disk_defrag_inflight":
 		m.defragments = value > 0
@@ -127,7 +127,7 @@ func (m *metrics) add(line []byte, self guard.ID) error {
 			return nil
 		}
 		if m.activePeers == nil {
-			m.activePeers = []guard.ID{}
+			m.activePeers = []snapshot.ID{}
 		}
 		if value > 0 {
 			m.activePeers = append(m.activePeers, peer)
@@ -138,7 +138,7 @@ func (m *metrics) add(line []byte, self guard.ID) error {
 }
 
 // idAfter reads the ID that follows the prefix, and ends the labels.
-func idAfter(prefix string, labels []byte) (id guard.ID, found bool) {
+func idAfter(prefix string, labels []byte) (id snapshot.ID, found bool) {
 	rest, hasPrefix := bytes.CutPrefix(labels, []byte(prefix))
 	err := id.UnmarshalText(bytes.TrimSuffix(rest, []byte(`"}`)))
 	return id, hasPrefix && err == nil

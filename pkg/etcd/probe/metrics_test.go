@@ -11,8 +11,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 const peerMetrics = `# TYPE etcd_network_active_peers gauge
@@ -25,10 +25,10 @@ etcd_network_disconnected_peers_total{Local="a1",Remote="c3"} 1
 func TestActivePeersAreReadFromTheMetrics(t *testing.T) {
 	for name, c := range map[string]struct {
 		metrics io.Reader
-		want    []guard.ID
+		want    []snapshot.ID
 	}{
-		"two of three":        {strings.NewReader(peerMetrics), []guard.ID{0xb2, 1<<64 - 1}},
-		"none":                {strings.NewReader(`etcd_network_active_peers{Local="a1",Remote="b2"} 0`), []guard.ID{}},
+		"two of three":        {strings.NewReader(peerMetrics), []snapshot.ID{0xb2, 1<<64 - 1}},
+		"none":                {strings.NewReader(`etcd_network_active_peers{Local="a1",Remote="b2"} 0`), []snapshot.ID{}},
 		"etcd lacks the line": {strings.NewReader("etcd_server_has_leader 1\n"), nil},
 		"another member's":    {strings.NewReader(strings.ReplaceAll(peerMetrics, "a1", "a2")), nil},
 		"no number":           {strings.NewReader(peerMetrics + `etcd_network_active_peers{Local="a1",Remote="d4"} yes`), nil},
@@ -70,7 +70,7 @@ func TestTheMetricsAreAskedOnlyFromTheVerifiedMember(t *testing.T) {
 
 func TestTheMemoryIsReadFromTheMetrics(t *testing.T) {
 	const heap = "go_memstats_heap_alloc_bytes 1.5e+07\ngo_memstats_next_gc_bytes 2e+07\n"
-	for text, want := range map[string]guard.Memory{
+	for text, want := range map[string]snapshot.Memory{
 		heap + "go_gc_gogc_percent 100\nprocess_resident_memory_bytes 5e+07": {Heap: 15e6, HeapGoal: 20e6, GCPercent: 100, Resident: 50e6},
 		heap + "go_gc_gogc_percent 1.8446744073709552e+19":                   {Heap: 15e6, HeapGoal: 20e6, GCPercent: -1},
 		"go_memstats_heap_alloc_bytes NaN\ngo_memstats_next_gc_bytes -5":     {},

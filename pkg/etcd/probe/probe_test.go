@@ -10,6 +10,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -17,13 +18,13 @@ import (
 func TestHealthyClusterPassesEveryGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	r := probeFakes(t, fakes)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
-	if r.Commit != fakeRaftIndex || r.AlarmsRead != guard.Yes || r.Auth != guard.No {
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
+	if r.Commit != fakeRaftIndex || r.AlarmsRead != snapshot.Yes || r.Auth != snapshot.No {
 		t.Errorf("commit %d, alarms read %v, auth %v", r.Commit, r.AlarmsRead, r.Auth)
 	}
 	m := r.Members[1]
-	want := guard.Sample{Applied: fakeRaftIndex, Revision: 500} // as newFakeMembers sets it
-	if m.ID != guard.ID(fakeMemberID(1)) || m.First != want || m.Last != want || m.ReadTook <= 0 || m.Problem != guard.NoProblem || m.Detail != "" {
+	want := snapshot.Sample{Applied: fakeRaftIndex, Revision: 500} // as newFakeMembers sets it
+	if m.ID != snapshot.ID(fakeMemberID(1)) || m.First != want || m.Last != want || m.ReadTook <= 0 || m.Problem != snapshot.NoProblem || m.Detail != "" {
 		t.Errorf("member 1: %+v", m)
 	}
 	for i, f := range fakes {
@@ -40,10 +41,10 @@ func TestMembersAreStoredByIndex(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
 	r := newPatientProber().Probe(t.Context(), []etcd.Endpoint{e[2], e[0]}, etcd.Credentials{})
-	if len(r.Members) != 3 || r.Members[2].ID != guard.ID(fakeMemberID(2)) || r.Members[0].ID != guard.ID(fakeMemberID(0)) || r.Members[1].Reached {
+	if len(r.Members) != 3 || r.Members[2].ID != snapshot.ID(fakeMemberID(2)) || r.Members[0].ID != snapshot.ID(fakeMemberID(0)) || r.Members[1].Reached {
 		t.Errorf("members: %+v", r.Members)
 	}
-	for _, invalid := range []int{-1, guard.MaxReplicas, 900} {
+	for _, invalid := range []int{-1, snapshot.MaxReplicas, 900} {
 		r = newPatientProber().Probe(t.Context(), []etcd.Endpoint{{Index: invalid, Address: fakes[0].address}}, etcd.Credentials{})
 		if len(r.Members) != 0 {
 			t.Errorf("the result for the invalid index %d has %d members", invalid, len(r.Members))
@@ -56,13 +57,13 @@ func TestPodWithoutAddressIsNotAsked(t *testing.T) {
 	e := endpointsOf(fakes)
 	e[1].Absent = true
 	r := newPatientProber().Probe(t.Context(), e, etcd.Credentials{})
-	if m := r.Members[1]; m.Reached || m.Problem != guard.Unreachable || !isRecorded(t, "", m.Detail) {
+	if m := r.Members[1]; m.Reached || m.Problem != snapshot.Unreachable || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 1: %+v", m)
 	}
 	if fakes[1].acceptedConnections.Load() != 0 {
 		t.Error("the probe connected to a pod without an address")
 	}
-	if judge(r, guard.Plan{Pod: 2}).Get(guard.MembersReachable).Passed {
+	if judge(r, snapshot.Plan{Pod: 2}).Get(guard.MembersReachable).Passed {
 		t.Error("the gate MembersReachable passes although one member was not asked")
 	}
 }
@@ -80,11 +81,11 @@ func TestResultHasTheLeaderOfTheLastStatus(t *testing.T) {
 	}
 	r := probeFakes(t, fakes)
 	for i, m := range r.Members {
-		if m.Leader != guard.ID(fakeMemberID(2)) || m.Term != 8 {
+		if m.Leader != snapshot.ID(fakeMemberID(2)) || m.Term != 8 {
 			t.Errorf("member %d reports leader %s in term %d, want member 2 in term 8", i, m.Leader, m.Term)
 		}
 	}
-	if got := (guard.Snapshot{Members: r.Members}).LeaderIndex(); got != 2 {
+	if got := (snapshot.Snapshot{Members: r.Members}).LeaderIndex(); got != 2 {
 		t.Errorf("leader index %d, want 2", got)
 	}
 }
@@ -96,10 +97,10 @@ func TestMemberLostDuringTheProbeIsNotReached(t *testing.T) {
 	fakes[2].onStatus = func(int, *pb.StatusResponse) { fakes[2].hangs["Status"] = true }
 	r := newQuickProber().Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
 	m := r.Members[2]
-	if m.Reached || m.Leader != 0 || m.Problem != guard.TimedOut || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "", m.Detail) {
+	if m.Reached || m.Leader != 0 || m.Problem != snapshot.TimedOut || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 1}), guard.MembersReachable, guard.LeaderAgreed, guard.CaughtUp, guard.QuorumRemains)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 1}), guard.MembersReachable, guard.LeaderAgreed, guard.CaughtUp, guard.QuorumRemains)
 }
 
 // During the probe, Kubernetes gives the address of member 2 to the pod of another member.
@@ -111,7 +112,7 @@ func TestAnotherMemberBehindTheSameAddressIsNotReached(t *testing.T) {
 		}
 	}
 	r := probeFakes(t, fakes)
-	if m := r.Members[2]; m.Reached || m.Problem != guard.OtherProblem || !isRecorded(t, "", m.Detail) {
+	if m := r.Members[2]; m.Reached || m.Problem != snapshot.OtherProblem || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
 }
@@ -126,7 +127,7 @@ func TestAdvertisedAddressesAreNeverDialled(t *testing.T) {
 		p.PeerURLs = p.ClientURLs
 	}
 	r := probeFakes(t, fakes)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 	if wrongMember.acceptedConnections.Load() != 0 {
 		t.Error("the probe connected to an address from the member list")
 	}
@@ -156,7 +157,7 @@ func TestAMemberThatKnowsNoLeaderFailsOnlyThatGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Leader = 0
 	r := probeFakes(t, fakes)
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.LeaderAgreed)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 2}), guard.LeaderAgreed)
 }
 
 // No process listens at the address of member 1. The probe must not wait for a timeout.
@@ -169,7 +170,7 @@ func TestRefusedConnectionIsReportedAtOnce(t *testing.T) {
 	if took := time.Since(start); took > newPatientProber().CallTimeout/2 {
 		t.Errorf("the probe took %s", took)
 	}
-	if m := r.Members[1]; m.Problem != guard.Unreachable || !strings.Contains(m.Detail, e[1].Address) || !isRecorded(t, "", m.Detail) {
+	if m := r.Members[1]; m.Problem != snapshot.Unreachable || !strings.Contains(m.Detail, e[1].Address) || !isRecorded(t, "", m.Detail) {
 		t.Errorf("problem %d, detail %q", m.Problem, m.Detail)
 	}
 }
@@ -180,7 +181,7 @@ func TestCancelledProbeReachesNoMember(t *testing.T) {
 	cancel()
 	r := newPatientProber().Probe(ctx, endpointsOf(fakes), etcd.Credentials{})
 	for i, m := range r.Members {
-		if m.Reached || m.Read == guard.Yes || m.Problem == guard.NoProblem {
+		if m.Reached || m.Read == snapshot.Yes || m.Problem == snapshot.NoProblem {
 			t.Errorf("member %d: %+v", i, m)
 		}
 	}

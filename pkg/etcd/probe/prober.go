@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // The times that a Prober uses if its fields are zero.
@@ -38,7 +38,7 @@ type Prober struct {
 }
 
 // New returns a Prober with the default times.
-func New(limits guard.Limits) Prober { return Prober{MaxLag: limits.MaxLag} }
+func New(limits snapshot.Limits) Prober { return Prober{MaxLag: limits.MaxLag} }
 
 // withDefaults replaces times that are zero by the defaults.
 func (p Prober) withDefaults() Prober {
@@ -127,12 +127,12 @@ func leaderFirst(sessions []*session) []*session {
 // readAlarms asks one member for the alarms of the whole cluster. If this fails, it asks the
 // next member. The answer is Yes if the alarms are known, and No if etcd refuses to return
 // them. If all calls fail, each session stores its failure.
-func readAlarms(ctx context.Context, answering []*session) (guard.Answer, []guard.Alarm) {
+func readAlarms(ctx context.Context, answering []*session) (snapshot.Answer, []snapshot.Alarm) {
 	failures := make([]*Failure, len(answering))
 	for i, s := range answering {
 		alarms, failure := s.client.alarms(ctx)
 		if failure == nil {
-			return guard.Yes, alarms
+			return snapshot.Yes, alarms
 		}
 		failures[i] = failure
 	}
@@ -141,20 +141,20 @@ func readAlarms(ctx context.Context, answering []*session) (guard.Answer, []guar
 	}
 	otherFailure := slices.ContainsFunc(failures, func(f *Failure) bool { return !credentialsRefused(f) })
 	if len(answering) > 0 && !otherFailure {
-		return guard.No, nil
+		return snapshot.No, nil
 	}
-	return guard.Unknown, nil
+	return snapshot.Unknown, nil
 }
 
 // readAuth says whether authentication is enabled in etcd. It asks only if the logins have not shown it. Among these,
 // one Yes counts more than any No, because a member that is behind may not know yet that authentication was enabled.
-func readAuth(ctx context.Context, sessions, answering []*session) guard.Answer {
-	enabled := guard.Unknown
+func readAuth(ctx context.Context, sessions, answering []*session) snapshot.Answer {
+	enabled := snapshot.Unknown
 	for _, s := range sessions {
 		enabled = max(enabled, s.auth) // Yes is greater than No, and No than Unknown
 	}
 	for _, s := range answering {
-		if enabled == guard.Unknown {
+		if enabled == snapshot.Unknown {
 			enabled = s.client.authEnabled(ctx)
 		}
 	}
@@ -162,12 +162,12 @@ func readAuth(ctx context.Context, sessions, answering []*session) guard.Answer 
 }
 
 // membersOf returns the results, each at the index of its endpoint.
-func membersOf(sessions []*session) []guard.Member {
+func membersOf(sessions []*session) []snapshot.Member {
 	count := 0
 	for _, s := range sessions {
 		count = max(count, s.endpoint.Index+1)
 	}
-	members := make([]guard.Member, count)
+	members := make([]snapshot.Member, count)
 	for _, s := range sessions {
 		members[s.endpoint.Index] = s.result()
 	}

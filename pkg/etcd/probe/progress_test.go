@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -19,7 +20,7 @@ func TestMemberThatCatchesUpInTimePasses(t *testing.T) {
 		s.RaftAppliedIndex = min(fakeRaftIndex, fakeRaftIndex-4+uint64(n))
 	}
 	r := probeFakes(t, fakes)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 1}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 1}))
 	if m := r.Members[2]; m.First.Applied != fakeRaftIndex-3 || m.Last.Applied != fakeRaftIndex {
 		t.Errorf("progress was first %+v and last %+v", m.First, m.Last)
 	}
@@ -43,7 +44,7 @@ func TestMembersNeedToReachOnlyTheFirstCommitIndex(t *testing.T) {
 	if r.Commit != fakeRaftIndex+100 {
 		t.Errorf("commit index %d, want that of the first Status", r.Commit)
 	}
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 }
 
 // Case ET-18 in test/cases.
@@ -56,7 +57,7 @@ func TestMemberThatStaysBehindFails(t *testing.T) {
 	if took := time.Since(start); took < p.CatchUpWindow {
 		t.Errorf("the probe took %s, and did not wait for %s", took, p.CatchUpWindow)
 	}
-	v := judge(r, guard.Plan{Pod: 1})
+	v := judge(r, snapshot.Plan{Pod: 1})
 	wantOnlyFailed(t, v, guard.CaughtUp)
 	wantFinding(t, v.Get(guard.CaughtUp), []int{2}, "etcd-2", " 3")
 }
@@ -69,7 +70,7 @@ func TestTheProgressOfOldMembersIsKnown(t *testing.T) {
 	}
 	for behind, passes := range map[uint64]bool{0: true, 3: false} {
 		fakes[2].status.RaftIndex = fakeRaftIndex - behind
-		if f := judge(probeFakes(t, fakes), guard.Plan{Pod: 1}).Get(guard.CaughtUp); f.Passed != passes {
+		if f := judge(probeFakes(t, fakes), snapshot.Plan{Pod: 1}).Get(guard.CaughtUp); f.Passed != passes {
 			t.Errorf("%d entries behind: %s", behind, f.Measured)
 		}
 	}
@@ -82,7 +83,7 @@ func TestAMemberThatIsStillFarBehindFailsDespiteItsProgress(t *testing.T) {
 	fakes[2].onStatus = func(n int, s *pb.StatusResponse) { s.RaftAppliedIndex = 100 + uint64(n) }
 	p := newQuickProber()
 	r := p.Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 1}), guard.CaughtUp)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 1}), guard.CaughtUp)
 	if m := r.Members[2]; m.Last.Applied <= m.First.Applied {
 		t.Errorf("the result shows no progress: first %+v, last %+v", m.First, m.Last)
 	}
@@ -101,7 +102,7 @@ func TestNoWaitForAMemberThatIsFarBehind(t *testing.T) {
 	if took := time.Since(start); took > 5*time.Second {
 		t.Errorf("the probe took %s", took)
 	}
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 1}), guard.CaughtUp)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 1}), guard.CaughtUp)
 	if n := fakes[2].countCalls("Status"); n != 2 {
 		t.Errorf("member 2 was asked %d times, want 2", n)
 	}
@@ -114,7 +115,7 @@ func TestDifferentRevisionsAtTheSameIndexFailTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Header.Revision = 499
 	r := probeFakes(t, fakes)
-	v := judge(r, guard.Plan{Pod: 2})
+	v := judge(r, snapshot.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.RevisionsConsistent)
 	wantFinding(t, v.Get(guard.RevisionsConsistent), []int{1}, "etcd-0", "etcd-1")
 }
@@ -127,7 +128,7 @@ func TestADifferenceAtOnlyOneTimePassesTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].onStatus = func(n int, s *pb.StatusResponse) { s.Header.Revision = 498 + min(int64(n), 2) } // 499, then 500
 	r := probeFakes(t, fakes)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 	if m := r.Members[1]; m.First.Revision != 499 || m.Last.Revision != 500 {
 		t.Errorf("progress was first %+v and last %+v", m.First, m.Last)
 	}
@@ -135,16 +136,16 @@ func TestADifferenceAtOnlyOneTimePassesTheGate(t *testing.T) {
 
 // Case ET-13 in test/cases.
 func TestAnAlarmFailsItsGate(t *testing.T) {
-	member := guard.ID(fakeMemberID(1))
+	member := snapshot.ID(fakeMemberID(1))
 	for _, c := range []struct {
 		number pb.AlarmType
-		kind   guard.AlarmKind
+		kind   snapshot.AlarmKind
 		name   string // as etcd gives it
 		gate   guard.GateKind
 	}{
-		{pb.AlarmType_NOSPACE, guard.AlarmNoSpace, "NOSPACE", guard.Soft},
-		{pb.AlarmType_CORRUPT, guard.AlarmCorrupt, "CORRUPT", guard.Hard},
-		{7, guard.AlarmOther, "7", guard.Hard},
+		{pb.AlarmType_NOSPACE, snapshot.AlarmNoSpace, "NOSPACE", guard.Soft},
+		{pb.AlarmType_CORRUPT, snapshot.AlarmCorrupt, "CORRUPT", guard.Hard},
+		{7, snapshot.AlarmOther, "7", guard.Hard},
 	} {
 		fakes := newFakeMembers(t, 3)
 		for _, f := range fakes {
@@ -155,7 +156,7 @@ func TestAnAlarmFailsItsGate(t *testing.T) {
 			!strings.Contains(r.Alarms[0].Text, c.name) || !isRecorded(t, c.name+" alarm", r.Alarms[0].Text) {
 			t.Fatalf("%s: alarms %+v", c.name, r.Alarms)
 		}
-		v := judge(r, guard.Plan{Pod: 2})
+		v := judge(r, snapshot.Plan{Pod: 2})
 		wantOnlyFailed(t, v, guard.NoAlarms)
 		if f := v.Get(guard.NoAlarms); f.Kind != c.gate || !strings.Contains(f.Measured, r.Alarms[0].Text) ||
 			!strings.Contains(f.Measured, member.String()) || !isRecorded(t, c.name+" finding", f.Measured) {
@@ -181,7 +182,7 @@ func TestAlarmsAreReadButNeverChanged(t *testing.T) {
 	}
 	fakes[0].alarms = nil // the operator has cleared the alarm
 	r := probeFakes(t, fakes)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 }
 
 // Every member could answer, but a follower may have to ask the leader first.
@@ -191,7 +192,7 @@ func TestTheLeaderIsAskedForAlarms(t *testing.T) {
 		f.status.Leader = fakeMemberID(2)
 	}
 	r := probeFakes(t, fakes)
-	if r.AlarmsRead != guard.Yes || fakes[2].countCalls("AlarmGET") != 1 || fakes[0].countCalls("AlarmGET")+fakes[1].countCalls("AlarmGET") != 0 {
+	if r.AlarmsRead != snapshot.Yes || fakes[2].countCalls("AlarmGET") != 1 || fakes[0].countCalls("AlarmGET")+fakes[1].countCalls("AlarmGET") != 0 {
 		t.Errorf("alarms read: %v; or more members than the leader were asked", r.AlarmsRead)
 	}
 }
@@ -201,7 +202,7 @@ func TestAnotherMemberIsAskedForAlarmsIfTheLeaderRefuses(t *testing.T) {
 	fakes[0].errors["AlarmGET"] = errDenied
 	fakes[1].alarms = []*pb.AlarmMember{{MemberID: fakeMemberID(2), Alarm: pb.AlarmType_NOSPACE}}
 	r := probeFakes(t, fakes)
-	if r.AlarmsRead != guard.Yes || len(r.Alarms) != 1 || r.Members[0].Problem != guard.NoProblem {
+	if r.AlarmsRead != snapshot.Yes || len(r.Alarms) != 1 || r.Members[0].Problem != snapshot.NoProblem {
 		t.Errorf("alarms read %v: %+v; leader %+v", r.AlarmsRead, r.Alarms, r.Members[0])
 	}
 }

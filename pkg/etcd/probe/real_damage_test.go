@@ -17,8 +17,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func withEachEtcd(t *testing.T, test func(t *testing.T, binary string)) {
@@ -39,9 +39,9 @@ func (m *realMember) end(t *testing.T) {
 
 func (c *realCluster) diagnose(t *testing.T) diagnosis.Cluster {
 	hashes, r := newPatientProber().Hashes(t.Context(), c.endpoints, etcd.Credentials{}), c.probe(t, etcd.Credentials{})
-	s := guard.Snapshot{Set: guard.Set{Name: "etcd", Replicas: len(c.members)}, Members: r.Members, Commit: r.Commit, Alarms: r.Alarms}
+	s := snapshot.Snapshot{Set: snapshot.Set{Name: "etcd", Replicas: len(c.members)}, Members: r.Members, Commit: r.Commit, Alarms: r.Alarms}
 	for range c.members {
-		s.Pods = append(s.Pods, guard.Pod{Exists: true})
+		s.Pods = append(s.Pods, snapshot.Pod{Exists: true})
 	}
 	return diagnosis.Join(diagnosis.Facts{Snapshot: s, Hashes: hashes})
 }

@@ -5,8 +5,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func TestRealDisarmEndsOnlyTheAlarmNoSpace(t *testing.T) {
@@ -26,7 +26,7 @@ func TestRealDisarmEndsOnlyTheAlarmNoSpace(t *testing.T) {
 	}
 	namesNone := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE}
 	mustSucceed(t, newPatientProber().Administer(t.Context(), c.endpoints[2], rootUser, namesNone))
-	if alarms := c.probe(t, rootUser).Alarms; len(alarms) != 1 || alarms[0].Kind != guard.AlarmCorrupt {
+	if alarms := c.probe(t, rootUser).Alarms; len(alarms) != 1 || alarms[0].Kind != snapshot.AlarmCorrupt {
 		t.Errorf("the alarms are %v, want only CORRUPT", alarms)
 	}
 }

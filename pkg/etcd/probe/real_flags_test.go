@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -19,7 +20,7 @@ var flagsOf34 = []string{"debug", "experimental-backend-bbolt-freelist-type", "l
 func TestRealProgramsRejectExactlyTheRemovedFlags(t *testing.T) {
 	versions, paths := etcdBinaries(t)
 	slices.SortFunc(versions, func(a, b string) int {
-		if guard.ParseVersion(a).Before(guard.ParseVersion(b)) {
+		if snapshot.ParseVersion(a).Before(snapshot.ParseVersion(b)) {
 			return -1
 		}
 		return 1
@@ -43,7 +44,7 @@ func TestRealProgramsRejectExactlyTheRemovedFlags(t *testing.T) {
 			t.Fatalf("etcd %s lists only %d flags:\n%s", version, len(flags), help)
 		}
 		for _, flag := range slices.Sorted(maps.Keys(flags)) {
-			s := guard.Snapshot{Template: guard.Template{Data: guard.Persistent, Version: version, Flags: []string{flag}}}
+			s := snapshot.Snapshot{Template: snapshot.Template{Data: snapshot.Persistent, Version: version, Flags: []string{flag}}}
 			if refused, rejected := len(guard.TemplateFindings(s)) > 0, rejects(flag); refused != rejected {
 				t.Errorf("--%s: etcd %s rejects it: %t; the gate refuses it: %t", flag, version, rejected, refused)
 			}

@@ -9,8 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -34,8 +35,8 @@ func (c *realCluster) keepWriting(t *testing.T, pause time.Duration) {
 func (c *realCluster) decideAgainAndAgain(t *testing.T, probes int) (interruptions, suspicions, confirmations int) {
 	p := newPatientProber()
 	p.MetricsOnDemand = true
-	var record roll.Record
-	var first, last guard.Sample
+	var record rollout.Record
+	var first, last snapshot.Sample
 	start := time.Now()
 	for i := range probes {
 		r := p.Probe(t.Context(), c.endpoints, etcd.Credentials{})
@@ -43,18 +44,18 @@ func (c *realCluster) decideAgainAndAgain(t *testing.T, probes int) (interruptio
 			first = last
 		}
 		o := roll.Observed{Snapshot: snapshotOf(r), Record: record}
-		o.Now, o.Budget.Read = o.Now.Add(time.Since(start)), guard.Yes
+		o.Now, o.Budget.Read = o.Now.Add(time.Since(start)), snapshot.Yes
 		withoutUpgrade(r)(&o.Snapshot)
 		d := roll.Next(o)
 		if d.Disruption() != roll.InterruptsNothing {
 			interruptions++
 		}
 		if d.Write != nil {
-			record = roll.Record{UID: o.Set.UID, Seq: d.Write.Record.Seq, Mismatch: d.Write.Record.Mismatch}
+			record = rollout.Record{UID: o.Set.UID, Seq: d.Write.Record.Seq, Mismatch: d.Write.Record.Mismatch}
 		}
 		if record.Mismatch.Confirmed {
 			confirmations++
-		} else if record.Mismatch != (roll.Mismatch{}) {
+		} else if record.Mismatch != (rollout.Mismatch{}) {
 			suspicions++
 		}
 	}
@@ -93,7 +94,7 @@ func TestRealLostWritesUnderLoadStopNoMember(t *testing.T) {
 	victim.start(t)
 	eventually(t, func() bool {
 		m := c.probe(t, etcd.Credentials{}).Members
-		return m[1].Read == guard.Yes && m[1].Last.Applied == m[0].Last.Applied && m[0].Last.Revision-m[1].Last.Revision == 200
+		return m[1].Read == snapshot.Yes && m[1].Last.Applied == m[0].Last.Applied && m[0].Last.Revision-m[1].Last.Revision == 200
 	}, "%s has not lost 200 writes", victim.name)
 
 	c.keepWriting(t, 10*time.Millisecond)

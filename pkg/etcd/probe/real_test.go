@@ -12,6 +12,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -23,8 +24,8 @@ func TestRealClusterPassesEveryGate(t *testing.T) {
 			c := startCluster(t, threeTimes(paths[version]), nil)
 			r := c.waitUntilHealthy(t, etcd.Credentials{})
 			follower := (leaderOf(t, r) + 1) % 3
-			wantAllPass(t, judge(r, guard.Plan{Pod: follower}, withoutUpgrade(r)))
-			if r.Auth != guard.No {
+			wantAllPass(t, judge(r, snapshot.Plan{Pod: follower}, withoutUpgrade(r)))
+			if r.Auth != snapshot.No {
 				t.Errorf("auth %v, want no", r.Auth)
 			}
 			for i, m := range r.Members {
@@ -50,7 +51,7 @@ func checkProbeTime(t *testing.T, c *realCluster, credentials etcd.Credentials, 
 	var took []time.Duration
 	for range 15 {
 		start := time.Now()
-		New(guard.DefaultLimits()).Probe(t.Context(), c.endpoints, credentials)
+		New(snapshot.DefaultLimits()).Probe(t.Context(), c.endpoints, credentials)
 		took = append(took, time.Since(start))
 	}
 	slices.Sort(took)
@@ -79,7 +80,7 @@ func TestRealMoveLeaderIsSeenByEveryMember(t *testing.T) {
 	before := c.waitUntilHealthy(t, etcd.Credentials{})
 	from := leaderOf(t, before)
 	to := (from + 1) % 3
-	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != guard.Yes {
+	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != snapshot.Yes {
 		t.Errorf("the leader says that it leads: %v", got)
 	}
 	start := time.Now()
@@ -97,7 +98,7 @@ func TestRealMoveLeaderIsSeenByEveryMember(t *testing.T) {
 	if err := p.MoveLeader(t.Context(), c.endpoints[to], etcd.Credentials{}, 12345); !says(err, "bad leader transferee") {
 		t.Errorf("an unknown member ID gives %v", err)
 	}
-	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != guard.No {
+	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != snapshot.No {
 		t.Errorf("the old leader says that it leads: %v", got)
 	}
 }
@@ -114,10 +115,10 @@ func TestRealLeaderIsUncertainAfterAMoveTimesOut(t *testing.T) {
 	p := newPatientProber()
 	p.MoveTimeout = 2 * time.Second
 	err := p.MoveLeader(t.Context(), c.endpoints[from], etcd.Credentials{}, before.Members[to].ID)
-	if !failedWith(err, guard.TimedOut) {
+	if !failedWith(err, snapshot.TimedOut) {
 		t.Errorf("error %v, want a timeout", err)
 	}
-	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != guard.Yes {
+	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != snapshot.Yes {
 		t.Errorf("after the timeout, the old leader says that it leads: %v, want yes", got)
 	}
 	c.members[to].signal(t, syscall.SIGCONT)
@@ -136,15 +137,15 @@ func TestRealStoppedMemberIsNamedInTime(t *testing.T) {
 	for _, stopped := range []int{(leader + 1) % 3, leader} { // a follower, then the leader
 		c.members[stopped].signal(t, syscall.SIGSTOP)
 		start := time.Now()
-		r := New(guard.DefaultLimits()).Probe(t.Context(), c.endpoints, etcd.Credentials{})
+		r := New(snapshot.DefaultLimits()).Probe(t.Context(), c.endpoints, etcd.Credentials{})
 		took := time.Since(start)
 		c.members[stopped].signal(t, syscall.SIGCONT)
 		if took >= timeForProbe {
 			t.Errorf("the probe took %s", took)
 		}
 		m := r.Members[stopped]
-		v := judge(r, guard.Plan{Pod: (stopped + 1) % 3}, withoutUpgrade(r))
-		if f := v.Get(guard.MembersReachable); m.Reached || m.Problem != guard.TimedOut || f.Passed || !strings.Contains(f.Measured, c.members[stopped].name) {
+		v := judge(r, snapshot.Plan{Pod: (stopped + 1) % 3}, withoutUpgrade(r))
+		if f := v.Get(guard.MembersReachable); m.Reached || m.Problem != snapshot.TimedOut || f.Passed || !strings.Contains(f.Measured, c.members[stopped].name) {
 			t.Errorf("member %d: %+v; gate %+v", stopped, m, f)
 		}
 		if v.Get(guard.QuorumRemains).Passed {
@@ -168,7 +169,7 @@ func TestRealAddedMembersFailTheGates(t *testing.T) {
 		return err == nil
 	}, "no member could be added")
 	r := c.probe(t, etcd.Credentials{})
-	v := judge(r, guard.Plan{Pod: 0}, withoutUpgrade(r))
+	v := judge(r, snapshot.Plan{Pod: 0}, withoutUpgrade(r))
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.NoLearners)
 	_, err = client.cluster.MemberRemove(t.Context(), added.Member.ID)
 	mustSucceed(t, err)
@@ -176,7 +177,7 @@ func TestRealAddedMembersFailTheGates(t *testing.T) {
 	_, err = client.cluster.MemberAdd(t.Context(), []string{"http://127.77.0.10:2380"})
 	mustSucceed(t, err)
 	r = c.probe(t, etcd.Credentials{})
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 0}, withoutUpgrade(r)), guard.MembershipMatches, guard.QuorumRemains)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 0}, withoutUpgrade(r)), guard.MembershipMatches, guard.QuorumRemains)
 }
 
 // Case ET-13 in test/cases.
@@ -193,8 +194,8 @@ func TestRealFullMemberRaisesTheAlarm(t *testing.T) {
 	}
 	eventually(t, func() bool {
 		r := c.probe(t, etcd.Credentials{})
-		f := judge(r, guard.Plan{Pod: 0}, withoutUpgrade(r)).Get(guard.NoAlarms)
-		return r.AlarmsRead == guard.Yes && len(r.Alarms) > 0 && r.Alarms[0].Kind == guard.AlarmNoSpace &&
+		f := judge(r, snapshot.Plan{Pod: 0}, withoutUpgrade(r)).Get(guard.NoAlarms)
+		return r.AlarmsRead == snapshot.Yes && len(r.Alarms) > 0 && r.Alarms[0].Kind == snapshot.AlarmNoSpace &&
 			r.Alarms[0].Member != 0 && !f.Passed
 	}, "the probe does not find the alarm")
 }

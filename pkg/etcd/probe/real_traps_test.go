@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // The findings V2Entries and SnapshotNeeded rest on this. Each start is a version and its extra flags.
@@ -51,11 +51,11 @@ func TestRealEtcdCrashesOnOldLogEntriesUntilASnapshot(t *testing.T) {
 // awaitServing also asks for /health, as a monitor does, and checks what the probe says about snapshots.
 func (c *realCluster) awaitServing(t *testing.T, start string) {
 	t.Helper()
-	want := map[bool]guard.Answer{true: guard.Yes, false: guard.No}[strings.Contains(start, "snapshot-count")]
+	want := map[bool]snapshot.Answer{true: snapshot.Yes, false: snapshot.No}[strings.Contains(start, "snapshot-count")]
 	eventually(t, func() bool {
 		m := c.probe(t, etcd.Credentials{}).Members[0]
 		hasSettled := strings.HasPrefix(start, "v3.5") || strings.HasPrefix(start, "v"+m.StorageFormat) && m.StorageFormat != ""
-		return m.Read == guard.Yes && m.MadeSnapshot == want && hasSettled
+		return m.Read == snapshot.Yes && m.MadeSnapshot == want && hasSettled
 	}, "%s does not serve, or reports other snapshots", start)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.endpoints[0].Address+"/health", nil)
 	mustSucceed(t, err)

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Case ET-35 in test/cases.
@@ -54,17 +54,17 @@ func checkCommonNameIsTheUser(t *testing.T, c *realCluster, connectAs func(name 
 	t.Helper()
 	c.enableAuth(t)
 	r := c.waitUntilHealthy(t, etcd.Credentials{})
-	if r.Auth != guard.Yes {
+	if r.Auth != snapshot.Yes {
 		t.Errorf("auth %v, want yes", r.Auth)
 	}
 	leader := leaderOf(t, r)
 	follower := (leader + 1) % 3
 	p := newPatientProber()
 	connectAs("ops")
-	if r := c.waitUntilHealthy(t, etcd.Credentials{}); r.Auth != guard.Yes {
+	if r := c.waitUntilHealthy(t, etcd.Credentials{}); r.Auth != snapshot.Yes {
 		t.Errorf("auth %v, want yes", r.Auth)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[leader], etcd.Credentials{}, r.Members[follower].ID); !failedWith(err, guard.PermissionDenied) {
+	if err := p.MoveLeader(t.Context(), c.endpoints[leader], etcd.Credentials{}, r.Members[follower].ID); !failedWith(err, snapshot.PermissionDenied) {
 		t.Errorf("a move by ops gives %v", err)
 	}
 	connectAs("root")
@@ -72,14 +72,14 @@ func checkCommonNameIsTheUser(t *testing.T, c *realCluster, connectAs func(name 
 		t.Error(err)
 	}
 	connectAs("unknown") // the certificate is valid, but etcd has no such user
-	if m := c.probe(t, etcd.Credentials{}).Members[0]; m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "UserList: user name not found") {
+	if m := c.probe(t, etcd.Credentials{}).Members[0]; m.Read != snapshot.No || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, "UserList: user name not found") {
 		t.Errorf("with an unknown name, member 0: %+v", m)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[follower], etcd.Credentials{}, r.Members[leader].ID); !failedWith(err, guard.Unauthenticated) {
+	if err := p.MoveLeader(t.Context(), c.endpoints[follower], etcd.Credentials{}, r.Members[leader].ID); !failedWith(err, snapshot.Unauthenticated) {
 		t.Errorf("a move with an unknown name gives %v", err)
 	}
 	withPassword := c.probe(t, rootUser) // etcd then ignores the name in the certificate
-	wantAllPass(t, judge(withPassword, guard.Plan{Pod: leader}, withoutUpgrade(withPassword)))
+	wantAllPass(t, judge(withPassword, snapshot.Plan{Pod: leader}, withoutUpgrade(withPassword)))
 }
 
 // serviceName returns the DNS name of the pod with this index.
@@ -91,9 +91,9 @@ func wantRefusals(t *testing.T, c *realCluster, causes ...func(error) bool) {
 	t.Helper()
 	r := c.probe(t, etcd.Credentials{})
 	for i, cause := range causes {
-		m, want := r.Members[i], guard.NoProblem
+		m, want := r.Members[i], snapshot.NoProblem
 		if cause != nil {
-			want = guard.CertificateRefused
+			want = snapshot.CertificateRefused
 			wantCause(t, c.endpoints[i], m.Detail, cause)
 		}
 		if m.Problem != want || m.Reached != (cause == nil) {

@@ -18,6 +18,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -188,8 +189,8 @@ func (c *realCluster) waitUntilHealthy(t *testing.T, credentials etcd.Credential
 	t.Helper()
 	var verdict guard.Verdict
 	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		r := New(guard.DefaultLimits()).Probe(t.Context(), c.endpoints, credentials)
-		verdict = judge(r, guard.HealthOnly, withoutUpgrade(r))
+		r := New(snapshot.DefaultLimits()).Probe(t.Context(), c.endpoints, credentials)
+		verdict = judge(r, snapshot.HealthOnly, withoutUpgrade(r))
 		if verdict.Allows() {
 			return r
 		}
@@ -200,8 +201,8 @@ func (c *realCluster) waitUntilHealthy(t *testing.T, credentials etcd.Credential
 
 // withoutUpgrade gives the new pod template the version of etcd that the members run. So the gate
 // UpgradeSupported passes.
-func withoutUpgrade(r etcd.Reading) func(*guard.Snapshot) {
-	return func(s *guard.Snapshot) {
+func withoutUpgrade(r etcd.Reading) func(*snapshot.Snapshot) {
+	return func(s *snapshot.Snapshot) {
 		s.Template.Version = ""
 		for _, m := range r.Members {
 			s.Template.Version = cmp.Or(s.Template.Version, m.Version)
@@ -212,7 +213,7 @@ func withoutUpgrade(r etcd.Reading) func(*guard.Snapshot) {
 // leaderOf returns the index of the leader.
 func leaderOf(t *testing.T, r etcd.Reading) int {
 	t.Helper()
-	i := guard.Snapshot{Members: r.Members}.LeaderIndex()
+	i := snapshot.Snapshot{Members: r.Members}.LeaderIndex()
 	if i < 0 {
 		t.Fatalf("the members do not agree on a leader: %+v", r.Members)
 	}

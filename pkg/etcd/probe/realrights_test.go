@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -87,7 +88,7 @@ func (c *realCluster) callsAllowed(t *testing.T, user etcd.Credentials) (allowed
 		switch {
 		case failure == nil:
 			allowed = append(allowed, c.name)
-		case failure.Problem == guard.PermissionDenied:
+		case failure.Problem == snapshot.PermissionDenied:
 			refused = append(refused, c.name)
 		default:
 			t.Errorf("%s as %s: %v", c.name, user, failure)
@@ -99,8 +100,8 @@ func (c *realCluster) callsAllowed(t *testing.T, user etcd.Credentials) (allowed
 // onlyMovesNeedRoot says that this version of etcd demands the role root only for a leader move. Each user may make
 // the other calls of a probe.
 func onlyMovesNeedRoot(version string) bool {
-	v := guard.ParseVersion(version)
-	since := map[string]guard.Version{"3.5": {Major: 3, Minor: 5, Patch: 32}, "3.6": {Major: 3, Minor: 6, Patch: 12}}
+	v := snapshot.ParseVersion(version)
+	since := map[string]snapshot.Version{"3.5": {Major: 3, Minor: 5, Patch: 32}, "3.6": {Major: 3, Minor: 6, Patch: 12}}
 	return v.AtLeast(since[v.MajorMinor()]) // other minor versions always do so
 }
 
@@ -132,7 +133,7 @@ var (
 // checkProbesByUser checks that a probe succeeds as ops, and fails without valid credentials.
 func (c *realCluster) checkProbesByUser(t *testing.T) {
 	t.Helper()
-	if r := c.waitUntilHealthy(t, opsUser); r.Auth != guard.Yes || r.AlarmsRead != guard.Yes {
+	if r := c.waitUntilHealthy(t, opsUser); r.Auth != snapshot.Yes || r.AlarmsRead != snapshot.Yes {
 		t.Errorf("as ops: auth %v, alarms read %v", r.Auth, r.AlarmsRead)
 	}
 	for credentials, detail := range map[etcd.Credentials]string{
@@ -141,11 +142,11 @@ func (c *realCluster) checkProbesByUser(t *testing.T) {
 	} {
 		r := c.probe(t, credentials)
 		for i, m := range r.Members {
-			if m.Reached || m.Read == guard.Yes || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, detail) {
+			if m.Reached || m.Read == snapshot.Yes || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, detail) {
 				t.Errorf("%s: member %d: %+v", credentials, i, m)
 			}
 		}
-		if r.Auth != guard.Yes {
+		if r.Auth != snapshot.Yes {
 			t.Errorf("%s: auth %v, want yes", credentials, r.Auth)
 		}
 	}
@@ -157,10 +158,10 @@ func (c *realCluster) checkMovesByUser(t *testing.T, r etcd.Reading) {
 	p := newPatientProber()
 	from := leaderOf(t, r)
 	to := (from + 1) % 3
-	if err := p.MoveLeader(t.Context(), c.endpoints[from], opsUser, r.Members[to].ID); !failedWith(err, guard.PermissionDenied) {
+	if err := p.MoveLeader(t.Context(), c.endpoints[from], opsUser, r.Members[to].ID); !failedWith(err, snapshot.PermissionDenied) {
 		t.Errorf("a move by ops gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[from], wrongPassword, r.Members[to].ID); !failedWith(err, guard.Unauthenticated) {
+	if err := p.MoveLeader(t.Context(), c.endpoints[from], wrongPassword, r.Members[to].ID); !failedWith(err, snapshot.Unauthenticated) {
 		t.Errorf("a move with a wrong password gives %v", err)
 	}
 	if err := p.MoveLeader(t.Context(), c.endpoints[from], rootUser, r.Members[to].ID); err != nil {
@@ -169,7 +170,7 @@ func (c *realCluster) checkMovesByUser(t *testing.T, r etcd.Reading) {
 	if got := leaderOf(t, c.waitUntilHealthy(t, rootUser)); got != to {
 		t.Errorf("member %d leads, want member %d", got, to)
 	}
-	if got := p.Leads(t.Context(), c.endpoints[to], opsUser); got != guard.Yes {
+	if got := p.Leads(t.Context(), c.endpoints[to], opsUser); got != snapshot.Yes {
 		t.Errorf("asked by ops, the new leader says that it leads: %v", got)
 	}
 }
@@ -186,11 +187,11 @@ func TestRealPatchVersionsNeedDifferentPermissions(t *testing.T) {
 	r := c.probe(t, etcd.Credentials{})
 	for i, m := range r.Members {
 		isOld := i < 2
-		if m.Reached != isOld || m.Problem != guard.Unauthenticated {
+		if m.Reached != isOld || m.Problem != snapshot.Unauthenticated {
 			t.Errorf("member %d: %+v", i, m)
 		}
 	}
-	f := judge(r, guard.Plan{Pod: 1}, withoutUpgrade(r)).Get(guard.MembersReachable)
+	f := judge(r, snapshot.Plan{Pod: 1}, withoutUpgrade(r)).Get(guard.MembersReachable)
 	if f.Passed || !slices.Equal(f.Pods.Indexes(), []int{2}) || !strings.Contains(f.Measured, "etcd-2") ||
 		!strings.Contains(f.Measured, "Status: user name is empty") {
 		t.Errorf("gate %+v", f)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -37,10 +38,10 @@ func TestAMemberThatDeniesStatusCountsAsUnreachable(t *testing.T) {
 	fakes[2].errors["Status"] = errDenied
 	r := probeFakesAs(t, fakes, fakeUser)
 	m := r.Members[2]
-	if m.Reached || m.Problem != guard.PermissionDenied || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "detail", m.Detail) {
+	if m.Reached || m.Problem != snapshot.PermissionDenied || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "detail", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
-	v := judge(r, guard.Plan{Pod: 1})
+	v := judge(r, snapshot.Plan{Pod: 1})
 	wantOnlyFailed(t, v, guard.MembersReachable, guard.LinearizableRead, guard.MembershipMatches, guard.NoLearners,
 		guard.LeaderAgreed, guard.CaughtUp, guard.QuorumRemains, guard.UpgradeSupported)
 	wantFinding(t, v.Get(guard.MembersReachable), []int{2}, "etcd-2", m.Detail)
@@ -48,7 +49,7 @@ func TestAMemberThatDeniesStatusCountsAsUnreachable(t *testing.T) {
 
 // Case ET-31 in test/cases.
 func TestDeniedCallIsNamed(t *testing.T) {
-	for call, gate := range map[string]guard.Gate{"MemberList": guard.MembershipMatches, "AlarmGET": guard.NoAlarms} {
+	for call, gate := range map[string]snapshot.Gate{"MemberList": guard.MembershipMatches, "AlarmGET": guard.NoAlarms} {
 		fakes := newFakeMembers(t, 3)
 		enableFakeAuth(fakes)
 		for _, f := range fakes {
@@ -56,13 +57,13 @@ func TestDeniedCallIsNamed(t *testing.T) {
 		}
 		r := probeFakesAs(t, fakes, fakeUser)
 		want := strings.TrimSuffix(call, "GET") + ": "
-		if m := r.Members[0]; m.Problem != guard.PermissionDenied || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, call, m.Detail) {
+		if m := r.Members[0]; m.Problem != snapshot.PermissionDenied || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, call, m.Detail) {
 			t.Errorf("%s: problem %d, detail %q, want the prefix %q", call, m.Problem, m.Detail, want)
 		}
-		if judge(r, guard.Plan{Pod: 2}).Get(gate).Passed {
+		if judge(r, snapshot.Plan{Pod: 2}).Get(gate).Passed {
 			t.Errorf("%s is denied, but the gate %s passes", call, gate)
 		}
-		if call == "AlarmGET" && r.AlarmsRead != guard.No {
+		if call == "AlarmGET" && r.AlarmsRead != snapshot.No {
 			t.Errorf("alarms read: %v, want no", r.AlarmsRead)
 		}
 	}
@@ -77,18 +78,18 @@ func TestStatusIsRepeatedAfterTheLogin(t *testing.T) {
 		f.statusNeedsUser = true
 	}
 	r := probeFakesAs(t, fakes, fakeUser)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
-	if r.Auth != guard.Yes {
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
+	if r.Auth != snapshot.Yes {
 		t.Errorf("auth %v, want yes", r.Auth)
 	}
 	r = probeFakes(t, fakes)
 	for i, m := range r.Members {
-		if m.Reached || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "Status: user name is empty") ||
+		if m.Reached || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, "Status: user name is empty") ||
 			!isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("without a user, member %d: %+v", i, m)
 		}
 	}
-	if r.Auth != guard.Yes {
+	if r.Auth != snapshot.Yes {
 		t.Errorf("auth %v, want yes, because Status needs a user", r.Auth)
 	}
 }
@@ -102,9 +103,9 @@ func TestDeniedReadAfterLoginProvesAQuorum(t *testing.T) {
 		f.errors["Range"] = errDenied
 	}
 	r := probeFakesAs(t, fakes, fakeUser)
-	wantAllPass(t, judge(r, guard.Plan{Pod: 2}))
+	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 	for i, m := range r.Members {
-		if m.Read != guard.Yes || m.Problem != guard.NoProblem {
+		if m.Read != snapshot.Yes || m.Problem != snapshot.NoProblem {
 			t.Errorf("member %d: %+v", i, m)
 		}
 		if fakes[i].countCalls("Range") != 1 || fakes[i].countCalls("RangeSerializable") > 0 {
@@ -125,11 +126,11 @@ func TestFailedLoginFailsTheRead(t *testing.T) {
 		r := probeFakesAs(t, fakes, credentials)
 		for i, m := range r.Members {
 			const want = "Authenticate: authentication failed, invalid user ID or password" // the words of etcd
-			if m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, "", m.Detail) {
+			if m.Read != snapshot.No || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, "", m.Detail) {
 				t.Errorf("%s: member %d: %+v", name, i, m)
 			}
 		}
-		v := judge(r, guard.Plan{Pod: 2})
+		v := judge(r, snapshot.Plan{Pod: 2})
 		if v.Get(guard.LinearizableRead).Passed || !v.Get(guard.MembersReachable).Passed {
 			t.Errorf("%s: gates %+v", name, v)
 		}
@@ -147,11 +148,11 @@ func TestWrongPasswordIsReportedDespiteAValidCertificate(t *testing.T) {
 	}
 	r := probeFakesAs(t, fakes, wrongFakePassword)
 	for i, m := range r.Members {
-		if m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "Authenticate: ") {
+		if m.Read != snapshot.No || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, "Authenticate: ") {
 			t.Errorf("member %d: %+v", i, m)
 		}
 	}
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.LinearizableRead, guard.QuorumRemains)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 2}), guard.LinearizableRead, guard.QuorumRemains)
 }
 
 // Case ET-32 in test/cases.
@@ -166,10 +167,10 @@ func TestRefusedCredentialsFailTheRead(t *testing.T) {
 		fakes := newFakeMembers(t, 3)
 		fakes[1].errors["Range"] = err
 		r := probeFakes(t, fakes)
-		if m := r.Members[1]; m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "Range: ") {
+		if m := r.Members[1]; m.Read != snapshot.No || m.Problem != snapshot.Unauthenticated || !strings.HasPrefix(m.Detail, "Range: ") {
 			t.Errorf("%s: %+v", name, m)
 		}
-		wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.LinearizableRead, guard.QuorumRemains)
+		wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 2}), guard.LinearizableRead, guard.QuorumRemains)
 	}
 }
 
@@ -180,13 +181,13 @@ func TestRefusedCredentialsFailTheRead(t *testing.T) {
 func TestAfterADeniedReadUserListShowsWhetherTheUserExists(t *testing.T) {
 	for name, c := range map[string]struct {
 		userList error
-		read     guard.Answer
-		problem  guard.Problem
+		read     snapshot.Answer
+		problem  snapshot.Problem
 		detail   string
 	}{
-		"a user without permission": {errDenied, guard.Yes, guard.NoProblem, ""},
-		"not a user":                {rpctypes.ErrGRPCUserNotFound, guard.No, guard.Unauthenticated, "UserList: user name not found"},
-		"no answer":                 {rpctypes.ErrGRPCTimeout, guard.No, guard.TimedOut, "UserList: request timed out"},
+		"a user without permission": {errDenied, snapshot.Yes, snapshot.NoProblem, ""},
+		"not a user":                {rpctypes.ErrGRPCUserNotFound, snapshot.No, snapshot.Unauthenticated, "UserList: user name not found"},
+		"no answer":                 {rpctypes.ErrGRPCTimeout, snapshot.No, snapshot.TimedOut, "UserList: request timed out"},
 	} {
 		fakes := newFakeMembers(t, 3)
 		for _, f := range fakes {
@@ -196,7 +197,7 @@ func TestAfterADeniedReadUserListShowsWhetherTheUserExists(t *testing.T) {
 		if m := r.Members[1]; m.Read != c.read || m.Problem != c.problem || !strings.HasPrefix(m.Detail, c.detail) {
 			t.Errorf("%s: %+v", name, m)
 		}
-		if passed := judge(r, guard.Plan{Pod: 2}).Get(guard.LinearizableRead).Passed; passed != (c.read == guard.Yes) {
+		if passed := judge(r, snapshot.Plan{Pod: 2}).Get(guard.LinearizableRead).Passed; passed != (c.read == snapshot.Yes) {
 			t.Errorf("%s: the gate LinearizableRead passes: %v", name, passed)
 		}
 	}
@@ -208,13 +209,13 @@ func TestHowTheProbeLearnsWhetherAuthenticationIsOn(t *testing.T) {
 	for name, c := range map[string]struct {
 		change      func(*fakeMember)
 		credentials etcd.Credentials
-		want        guard.Answer
+		want        snapshot.Answer
 	}{
-		"authentication is off":   {func(*fakeMember) {}, etcd.Credentials{}, guard.No},
-		"authentication is on":    {func(f *fakeMember) { f.auth = true }, etcd.Credentials{}, guard.Yes},
-		"no answer":               {func(f *fakeMember) { f.hangs["Authenticate"] = true }, etcd.Credentials{}, guard.Unknown},
-		"the login succeeds":      {func(f *fakeMember) { enableFakeAuth([]*fakeMember{f}) }, fakeUser, guard.Yes},
-		"the login is not needed": {func(*fakeMember) {}, fakeUser, guard.No},
+		"authentication is off":   {func(*fakeMember) {}, etcd.Credentials{}, snapshot.No},
+		"authentication is on":    {func(f *fakeMember) { f.auth = true }, etcd.Credentials{}, snapshot.Yes},
+		"no answer":               {func(f *fakeMember) { f.hangs["Authenticate"] = true }, etcd.Credentials{}, snapshot.Unknown},
+		"the login succeeds":      {func(f *fakeMember) { enableFakeAuth([]*fakeMember{f}) }, fakeUser, snapshot.Yes},
+		"the login is not needed": {func(*fakeMember) {}, fakeUser, snapshot.No},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -256,12 +257,12 @@ func TestUserNameAndPasswordAreNeverPrinted(t *testing.T) {
 func TestLoginErrorsOfOtherProgramsAreNotShown(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer  error
-		problem guard.Problem
+		problem snapshot.Problem
 		shown   string // the gRPC code, or the words of etcd
 	}{
-		"error with the password":   {status.Error(codes.Unknown, "no such user: ops, tops3cret"), guard.OtherProblem, "Unknown"},
-		"refusal with the password": {status.Error(codes.Unauthenticated, "ops:tops3cret"), guard.Unauthenticated, "Unauthenticated"},
-		"error of etcd":             {rpctypes.ErrGRPCAuthFailed, guard.Unauthenticated, "authentication failed, invalid user ID or password"},
+		"error with the password":   {status.Error(codes.Unknown, "no such user: ops, tops3cret"), snapshot.OtherProblem, "Unknown"},
+		"refusal with the password": {status.Error(codes.Unauthenticated, "ops:tops3cret"), snapshot.Unauthenticated, "Unauthenticated"},
+		"error of etcd":             {rpctypes.ErrGRPCAuthFailed, snapshot.Unauthenticated, "authentication failed, invalid user ID or password"},
 	} {
 		fakes := newFakeMembers(t, 1)
 		enableFakeAuth(fakes)

@@ -8,8 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // session has the connection to one member, and its answers during one probe.
@@ -17,9 +17,9 @@ type session struct {
 	endpoint   etcd.Endpoint
 	client     *memberClient // nil if the member cannot be asked
 	identified bool          // the first Status was answered
-	member     guard.Member
-	commit     uint64       // the member's commit index in the first Status
-	auth       guard.Answer // whether authentication is enabled, as far as the login has shown it
+	member     snapshot.Member
+	commit     uint64          // the member's commit index in the first Status
+	auth       snapshot.Answer // whether authentication is enabled, as far as the login has shown it
 
 	// The failures of the different calls. If there are several, the first one in this list is the likely cause of the others.
 	loginFailure, statusFailure, lastStatusFailure, readFailure, peersFailure, alarmFailure *Failure
@@ -29,7 +29,7 @@ type session struct {
 func newSessions(endpoints []etcd.Endpoint, credentials etcd.Credentials, timeout time.Duration) []*session {
 	var sessions []*session
 	for _, e := range endpoints {
-		if e.Index < 0 || e.Index >= guard.MaxReplicas {
+		if e.Index < 0 || e.Index >= snapshot.MaxReplicas {
 			continue // etcdroll does not support StatefulSets with so many replicas
 		}
 		s := &session{endpoint: e}
@@ -68,7 +68,7 @@ func (s *session) identify(ctx context.Context) {
 		s.auth, s.loginFailure = s.client.logIn(ctx)
 	}
 	if credentialsRefused(failure) {
-		s.auth = guard.Yes
+		s.auth = snapshot.Yes
 	}
 	if failure != nil && s.client.token != "" {
 		status, failure = s.client.status(ctx)
@@ -90,19 +90,19 @@ func (s *session) listPeers(ctx context.Context) {
 // credentialsRefused says that etcd does not accept the credentials, or that the user lacks a
 // permission.
 func credentialsRefused(f *Failure) bool {
-	return f != nil && (f.Problem == guard.Unauthenticated || f.Problem == guard.PermissionDenied)
+	return f != nil && (f.Problem == snapshot.Unauthenticated || f.Problem == snapshot.PermissionDenied)
 }
 
 // checkRead makes a linearizable read, which succeeds only with a quorum. After a failed login, it reports No without
 // a read. With a valid client certificate, the read could succeed and hide the wrong password.
 func (s *session) checkRead(ctx context.Context) {
-	s.member.Read = guard.No
+	s.member.Read = snapshot.No
 	if s.loginFailure != nil {
 		return
 	}
 	start := time.Now()
 	if s.readFailure = s.client.read(ctx); s.readFailure == nil {
-		s.member.Read = guard.Yes
+		s.member.Read = snapshot.Yes
 	}
 	s.member.ReadTook = time.Since(start)
 }
@@ -142,8 +142,8 @@ func (s *session) readLastStatus(ctx context.Context) {
 	switch {
 	case failure != nil:
 		s.lastStatusFailure = failure
-	case firstID != 0 && guard.ID(status.Header.GetMemberId()) != firstID:
-		s.lastStatusFailure = &Failure{Problem: guard.OtherProblem, Call: "Status", Text: "another member answers now at the same address"}
+	case firstID != 0 && snapshot.ID(status.Header.GetMemberId()) != firstID:
+		s.lastStatusFailure = &Failure{Problem: snapshot.OtherProblem, Call: "Status", Text: "another member answers now at the same address"}
 	default:
 		s.member.Last = toSample(status)
 		s.storeStatus(status)
@@ -166,16 +166,16 @@ func (s *session) lastStatus(ctx context.Context) (*pb.StatusResponse, *Failure)
 }
 
 // toSample returns the progress that Status reports.
-func toSample(s *pb.StatusResponse) guard.Sample {
-	return guard.Sample{Applied: s.RaftAppliedIndex, Revision: s.Header.GetRevision()}
+func toSample(s *pb.StatusResponse) snapshot.Sample {
+	return snapshot.Sample{Applied: s.RaftAppliedIndex, Revision: s.Header.GetRevision()}
 }
 
 // storeStatus stores what Status says about the member.
 func (s *session) storeStatus(status *pb.StatusResponse) {
 	m := &s.member
 	m.Reached = true
-	m.ID, m.Cluster = guard.ID(status.Header.GetMemberId()), guard.ID(status.Header.GetClusterId())
-	m.Leader, m.Term = guard.ID(status.Leader), status.RaftTerm
+	m.ID, m.Cluster = snapshot.ID(status.Header.GetMemberId()), snapshot.ID(status.Header.GetClusterId())
+	m.Leader, m.Term = snapshot.ID(status.Leader), status.RaftTerm
 	m.Learner, m.Version = status.IsLearner, status.Version
 	m.DBSize, m.DBInUse, m.Quota = status.DbSize, status.DbSizeInUse, status.DbSizeQuota
 	m.StorageFormat = minorVersion(status.StorageVersion)
@@ -186,7 +186,7 @@ func (s *session) storeStatus(status *pb.StatusResponse) {
 
 // minorVersion returns "3.5" for "3.5.0", and any other text unchanged.
 func minorVersion(version string) string {
-	if v := guard.ParseVersion(version); v.Known() {
+	if v := snapshot.ParseVersion(version); v.Known() {
 		return v.MajorMinor()
 	}
 	return version
@@ -194,7 +194,7 @@ func minorVersion(version string) string {
 
 // result returns the member with the failure that is the likely cause of the others. For example, a failed login
 // makes later calls fail too.
-func (s *session) result() guard.Member {
+func (s *session) result() snapshot.Member {
 	if f := cmp.Or(s.loginFailure, s.statusFailure, s.lastStatusFailure, s.readFailure, s.peersFailure, s.alarmFailure); f != nil {
 		s.member.Problem, s.member.Detail, s.member.Setting = f.Problem, f.Error(), f.Setting
 		s.member.Alert, s.member.CertificateExpired = f.alert, f.isAboutExpiry()

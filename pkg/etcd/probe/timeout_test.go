@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -21,12 +22,12 @@ func TestProbeOfSilentMembersEndsInTime(t *testing.T) {
 	e[0].Address, e[1].Address = silentAddress(t), silentAddress(t)
 	fakes[2].status.RaftAppliedIndex-- // only the silent leader knows that member 2 is behind, so the probe must not wait for it
 	start := time.Now()
-	r := New(guard.DefaultLimits()).Probe(t.Context(), e, etcd.Credentials{})
+	r := New(snapshot.DefaultLimits()).Probe(t.Context(), e, etcd.Credentials{})
 	if took := time.Since(start); took >= timeForProbe {
 		t.Errorf("the probe took %s", took)
 	}
 	for i := range 2 {
-		if m := r.Members[i]; m.Reached || m.Problem != guard.TimedOut || !strings.Contains(m.Detail, " 2.") || !isRecorded(t, strconv.Itoa(i), m.Detail) {
+		if m := r.Members[i]; m.Reached || m.Problem != snapshot.TimedOut || !strings.Contains(m.Detail, " 2.") || !isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("member %d: %+v", i, m)
 		}
 	}
@@ -61,11 +62,11 @@ func TestSlowestPossibleProbeEndsInTime(t *testing.T) {
 		fakes[i].delays["Status"] = 2 * time.Second
 	}
 	start := time.Now()
-	r := New(guard.DefaultLimits()).Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{User: "u", Password: "p"})
+	r := New(snapshot.DefaultLimits()).Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{User: "u", Password: "p"})
 	if took := time.Since(start); took >= timeForProbe {
 		t.Errorf("the probe took %s", took)
 	}
-	if v := judge(r, guard.Plan{Pod: 2}); v.Get(guard.LinearizableRead).Passed || v.Get(guard.NoAlarms).Passed {
+	if v := judge(r, snapshot.Plan{Pod: 2}); v.Get(guard.LinearizableRead).Passed || v.Get(guard.NoAlarms).Passed {
 		t.Error("a gate passes although its data is missing")
 	}
 }
@@ -80,9 +81,9 @@ func TestMembersAnswerWithoutAQuorumButCannotRead(t *testing.T) {
 		f.hangs["Range"], f.hangs["MemberListLinearizable"], f.hangs["AlarmGET"], f.hangs["Authenticate"] = true, true, true, true
 	}
 	r := newQuickProber().Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
-	v := judge(r, guard.Plan{Pod: 2})
+	v := judge(r, snapshot.Plan{Pod: 2})
 	for i, m := range r.Members {
-		if !m.Reached || len(m.Peers) != 3 || m.Read != guard.No || m.Problem != guard.TimedOut ||
+		if !m.Reached || len(m.Peers) != 3 || m.Read != snapshot.No || m.Problem != snapshot.TimedOut ||
 			!strings.HasPrefix(m.Detail, "Range: ") || !isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("member %d: %+v", i, m)
 		}
@@ -100,8 +101,8 @@ func TestMissingMemberListDoesNotAffectOtherAnswers(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].hangs["MemberList"] = true
 	r := newQuickProber().Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
-	if m := r.Members[1]; !m.Reached || m.Read != guard.Yes || m.Peers != nil || !strings.HasPrefix(m.Detail, "MemberList: ") {
+	if m := r.Members[1]; !m.Reached || m.Read != snapshot.Yes || m.Peers != nil || !strings.HasPrefix(m.Detail, "MemberList: ") {
 		t.Errorf("member 1: %+v", m)
 	}
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.MembershipMatches, guard.NoLearners)
+	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 2}), guard.MembershipMatches, guard.NoLearners)
 }

@@ -5,14 +5,14 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // MoveLeader asks the leader to hand over to the member with the ID "to". It never asks twice,
 // because the leader may have moved although the answer was lost. So ask the members
 // afterwards who leads, even after an error.
-func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credentials etcd.Credentials, to guard.ID) error {
+func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credentials etcd.Credentials, to snapshot.ID) error {
 	p = p.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, p.MoveTimeout)
 	defer cancel()
@@ -20,13 +20,13 @@ func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credential
 }
 
 // Leads asks one member whether it is the leader. The answer is Unknown if the call fails.
-func (p Prober) Leads(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials) guard.Answer {
+func (p Prober) Leads(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials) snapshot.Answer {
 	p = p.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, p.CallTimeout)
 	defer cancel()
 	client, failure := newClient(e, credentials, p.CallTimeout)
 	if failure != nil {
-		return guard.Unknown
+		return snapshot.Unknown
 	}
 	defer client.close()
 	status, failure := client.status(ctx)
@@ -37,9 +37,9 @@ func (p Prober) Leads(ctx context.Context, e etcd.Endpoint, credentials etcd.Cre
 	}
 	switch {
 	case failure != nil:
-		return guard.Unknown
+		return snapshot.Unknown
 	case status.Leader != 0 && status.Leader == status.Header.GetMemberId():
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // The Prober waits long for each answer, so that this test also passes on a busy machine.
@@ -21,13 +21,13 @@ import (
 func TestMoveLeaderAsksOnlyTheGivenMember(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
-	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, guard.ID(fakeMemberID(2))); err != nil {
+	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, snapshot.ID(fakeMemberID(2))); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(fakes[0].moveTargets, []uint64{fakeMemberID(2)}) {
 		t.Errorf("the leader was asked to hand over to %x", fakes[0].moveTargets)
 	}
-	err := newPatientProber().MoveLeader(t.Context(), e[1], etcd.Credentials{}, guard.ID(fakeMemberID(2)))
+	err := newPatientProber().MoveLeader(t.Context(), e[1], etcd.Credentials{}, snapshot.ID(fakeMemberID(2)))
 	if !says(err, "not leader") {
 		t.Errorf("asking a follower gives %v", err)
 	}
@@ -57,18 +57,18 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 	for name, c := range map[string]struct {
 		change      func(*fakeMember)
 		credentials etcd.Credentials
-		problem     guard.Problem
+		problem     snapshot.Problem
 		want        string // the call, and the words of etcd
 	}{
-		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, guard.TimedOut, "MoveLeader: request timed out, leader transfer took too long"},
-		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, guard.TimedOut, "MoveLeader: request timed out"},
-		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, guard.TimedOut, "MoveLeader: "},
-		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, guard.OtherProblem, "MoveLeader: bad leader transferee"},
-		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, guard.OtherProblem, "MoveLeader: not leader"},
-		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, guard.PermissionDenied, "MoveLeader: "},
-		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, guard.Unauthenticated, "MoveLeader: user name is empty"},
-		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, guard.Unauthenticated, "Authenticate: authentication failed"},
-		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, guard.TimedOut, "Authenticate: "}, // so the leader was certainly not asked to move
+		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, snapshot.TimedOut, "MoveLeader: request timed out, leader transfer took too long"},
+		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, snapshot.TimedOut, "MoveLeader: request timed out"},
+		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, snapshot.TimedOut, "MoveLeader: "},
+		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, snapshot.OtherProblem, "MoveLeader: bad leader transferee"},
+		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, snapshot.OtherProblem, "MoveLeader: not leader"},
+		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, snapshot.PermissionDenied, "MoveLeader: "},
+		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, snapshot.Unauthenticated, "MoveLeader: user name is empty"},
+		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, snapshot.Unauthenticated, "Authenticate: authentication failed"},
+		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, snapshot.TimedOut, "Authenticate: "}, // so the leader was certainly not asked to move
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -88,7 +88,7 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 }
 
 // newLeader is the ID of a member that shall lead. The fake members accept any ID.
-const newLeader = guard.ID(5)
+const newLeader = snapshot.ID(5)
 
 // failMoveWith makes the member answer MoveLeader with this error.
 func failMoveWith(err error) func(*fakeMember) {
@@ -99,7 +99,7 @@ func failMoveWith(err error) func(*fakeMember) {
 func says(err error, text string) bool { return err != nil && strings.Contains(err.Error(), text) }
 
 // failedWith reports whether the error is a Failure with this problem.
-func failedWith(err error, problem guard.Problem) bool {
+func failedWith(err error, problem snapshot.Problem) bool {
 	var failure *Failure
 	return errors.As(err, &failure) && failure.Problem == problem
 }
@@ -117,7 +117,7 @@ func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	}()
 	eventually(t, func() bool { return fakes[0].countCalls("MoveLeader") == 1 }, "MoveLeader was not called")
 	fakes[0].stop() // breaks the connection, and refuses new ones
-	if err := <-ended; !failedWith(err, guard.Unreachable) || isDialError(err) || err.Error() != "MoveLeader: "+etcdMessage(errors.Unwrap(err)) {
+	if err := <-ended; !failedWith(err, snapshot.Unreachable) || isDialError(err) || err.Error() != "MoveLeader: "+etcdMessage(errors.Unwrap(err)) {
 		t.Errorf("a broken connection gives %v", err)
 	}
 	if err := newPatientProber().MoveLeader(t.Context(), e, etcd.Credentials{}, newLeader); !isDialError(err) || !isRecorded(t, "refused", err.Error()) {
@@ -126,10 +126,10 @@ func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	p := newPatientProber()
 	p.MoveTimeout = 200 * time.Millisecond
 	silent := silentAddress(t)
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silent}, etcd.Credentials{}, newLeader); !failedWith(err, guard.TimedOut) || !says(err, silent) {
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silent}, etcd.Credentials{}, newLeader); !failedWith(err, snapshot.TimedOut) || !says(err, silent) {
 		t.Errorf("a silent address gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !failedWith(err, guard.Unreachable) || !isRecorded(t, "absent", err.Error()) {
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !failedWith(err, snapshot.Unreachable) || !isRecorded(t, "absent", err.Error()) {
 		t.Errorf("a pod without an address gives %v", err)
 	}
 }
@@ -140,14 +140,14 @@ func TestLeaderMayHaveMovedDespiteAnError(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
 	fakes[0].errors["MoveLeader"] = rpctypes.ErrGRPCTimeout
-	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, guard.ID(fakeMemberID(1))); !failedWith(err, guard.TimedOut) {
+	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, snapshot.ID(fakeMemberID(1))); !failedWith(err, snapshot.TimedOut) {
 		t.Fatalf("error %v", err)
 	}
 	for _, f := range fakes {
 		f.change(func(m *fakeMember) { m.status.Leader, m.status.RaftTerm = fakeMemberID(1), 8 })
 	}
 	r := newPatientProber().Probe(t.Context(), e, etcd.Credentials{})
-	s := guard.Snapshot{Members: r.Members}
+	s := snapshot.Snapshot{Members: r.Members}
 	if s.LeaderIndex() != 1 || s.AgreedTerm() != 8 {
 		t.Errorf("leader index %d in term %d", s.LeaderIndex(), s.AgreedTerm())
 	}
@@ -157,7 +157,7 @@ func TestLeadsAsksOnlyTheGivenMember(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
 	fakes[2].status.Leader = 0 // it knows no leader
-	for i, want := range []guard.Answer{guard.Yes, guard.No, guard.No} {
+	for i, want := range []snapshot.Answer{snapshot.Yes, snapshot.No, snapshot.No} {
 		if got := newPatientProber().Leads(t.Context(), e[i], etcd.Credentials{}); got != want {
 			t.Errorf("member %d leads: %v, want %v", i, got, want)
 		}
@@ -166,16 +166,16 @@ func TestLeadsAsksOnlyTheGivenMember(t *testing.T) {
 		}
 	}
 	for name, unreachable := range map[string]etcd.Endpoint{"silent": {Address: silentAddress(t)}, "refusing": {Address: closedAddress(t)}, "missing": {Absent: true}} {
-		if got := newQuickProber().Leads(t.Context(), unreachable, etcd.Credentials{}); got != guard.Unknown {
+		if got := newQuickProber().Leads(t.Context(), unreachable, etcd.Credentials{}); got != snapshot.Unknown {
 			t.Errorf("%s member leads: %v, want unknown", name, got)
 		}
 	}
 	enableFakeAuth(fakes)
 	fakes[0].statusNeedsUser = true
-	if got := newPatientProber().Leads(t.Context(), e[0], fakeUser); got != guard.Yes {
+	if got := newPatientProber().Leads(t.Context(), e[0], fakeUser); got != snapshot.Yes {
 		t.Errorf("with a login: %v, want yes", got)
 	}
-	if got := newPatientProber().Leads(t.Context(), e[0], wrongFakePassword); got != guard.Unknown {
+	if got := newPatientProber().Leads(t.Context(), e[0], wrongFakePassword); got != snapshot.Unknown {
 		t.Errorf("with a failed login: %v, want unknown", got)
 	}
 }

@@ -24,8 +24,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
 
@@ -185,7 +185,7 @@ func (c *Client) may(ctx context.Context, request *authorizationv1.ResourceAttri
 // been accepted although its answer was lost.
 func (c *Client) PatchSet(ctx context.Context, namespace, name string, patch patch.Patch) error {
 	err := c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).SubResource(strings.Fields(patch.Subresource)...).
-		Param("fieldManager", events.FieldManager).MaxRetries(0).Body(patch.Body).Do(ctx).Error()
+		Param("fieldManager", keys.FieldManager).MaxRetries(0).Body(patch.Body).Do(ctx).Error()
 	return addMissingPermission(err, "patch", path.Join("statefulsets", patch.Subresource))
 }
 

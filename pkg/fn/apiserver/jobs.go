@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -53,7 +53,7 @@ func (c *Client) CreateJob(ctx context.Context, job *batchv1.Job) error {
 }
 
 func (c *Client) postJob(job *batchv1.Job) *rest.Request {
-	return c.batch.Post().Namespace(job.Namespace).Resource("jobs").Param("fieldManager", events.FieldManager).MaxRetries(0).Body(job)
+	return c.batch.Post().Namespace(job.Namespace).Resource("jobs").Param("fieldManager", keys.FieldManager).MaxRetries(0).Body(job)
 }
 
 // DeleteJob deletes the Job with this UID. Without a propagation policy, Kubernetes would keep its pods.

@@ -13,8 +13,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/server"
 )
@@ -50,7 +50,7 @@ func Parse(args []string, getenv func(string) string, help io.Writer) (Options, 
 	o := Options{Getenv: getenv}
 	flags.StringVar(&o.Listen, "listen", ":"+cmp.Or(getenv("PORT"), "8080"), "address to serve events, /healthz and /readyz on; the port defaults to $PORT") // Knative Serving sets PORT
 	namespaces := flags.String("namespaces", "", "comma-separated namespaces whose StatefulSets the function may change, or * for all; default: the namespace of the pod")
-	authentication := flags.String("authentication", events.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts")
+	authentication := flags.String("authentication", keys.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts")
 	senders := flags.String("senders", "etcdroll-trigger", "comma-separated ServiceAccounts that may start, continue and resume rollouts: NAMESPACE/NAME, or NAME in the namespace of the pod")
 	resumers := flags.String("resumers", "etcdroll-resumer", "ServiceAccounts, written like --senders, that may only resume halted rollouts")
 	maxWait := flags.String("max-wait", "0s", "how long to poll inside a request while a step is under way; 0s if the trigger calls the function directly, 20s if a broker is between them")
@@ -90,10 +90,10 @@ func Parse(args []string, getenv func(string) string, help io.Writer) (Options, 
 
 // parseSenders reads the flags --authentication, --senders and --resumers.
 func parseSenders(authentication, senders, resumers string) (s fn.AllowedSenders, err error) {
-	if authentication == events.AuthenticationNone {
+	if authentication == keys.AuthenticationNone {
 		return fn.AllowedSenders{Anyone: true}, nil
 	}
-	if authentication != events.AuthenticationServiceAccount {
+	if authentication != keys.AuthenticationServiceAccount {
 		return s, fmt.Errorf("--authentication %q: write serviceaccount or none", authentication)
 	}
 	s.MayRollOut, err = parseAccounts("senders", senders)

@@ -19,11 +19,11 @@ import (
 	"github.com/etcdroll/etcdroll/internal/cluster/clusterdns"
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/otlp"
 	"github.com/etcdroll/etcdroll/pkg/server"
@@ -140,7 +140,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 	h := &fn.Handler{
 		Observer: observe.Observer{
 			API: api, Clock: time.Now, Log: log, Unauthenticated: options.Senders.Anyone, Rehearse: options.Rehearse,
-			NewEtcdAPI: func(l guard.Limits) members.API { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
+			NewEtcdAPI: func(l snapshot.Limits) members.API { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
 			Resolve:    clusterdns.OfThisPod().Resolve,
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint, Home: server.PodNamespace()},

@@ -13,9 +13,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 
+	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Cluster is a fake API server with one StatefulSet, and the fake etcd cluster that runs in
@@ -39,12 +40,12 @@ type Cluster struct {
 	Fails  map[string][]error // the errors that the next requests of this name return; nil lets one succeed
 	Before map[string]func()  // runs before each request of this name
 
-	Members      map[int]*guard.Member
+	Members      map[int]*snapshot.Member
 	Leader       int // index of the leader
 	Commit       uint64
-	LeadsAnswers map[int]guard.Answer // what Leads returns for a member, even if Leader says something else
+	LeadsAnswers map[int]snapshot.Answer // what Leads returns for a member, even if Leader says something else
 	Probes       int
-	Moves        []guard.ID
+	Moves        []snapshot.ID
 	MoveErr      error
 }
 
@@ -52,17 +53,17 @@ type Cluster struct {
 // pods run its latest revision.
 func New(replicas int) *Cluster {
 	c := &Cluster{
-		Now: Noon, Pods: map[string]*corev1.Pod{}, ConfigMaps: map[string]*corev1.ConfigMap{}, Secrets: map[string]*corev1.Secret{},
+		Now: fixture.Noon, Pods: map[string]*corev1.Pod{}, ConfigMaps: map[string]*corev1.ConfigMap{}, Secrets: map[string]*corev1.Secret{},
 		Fails: map[string][]error{}, Before: map[string]func(){},
-		Members: map[int]*guard.Member{}, LeadsAnswers: map[int]guard.Answer{}, Commit: 100,
+		Members: map[int]*snapshot.Member{}, LeadsAnswers: map[int]snapshot.Answer{}, Commit: 100,
 	}
-	c.StatefulSet = StatefulSet(replicas)
+	c.StatefulSet = fixture.StatefulSet(replicas)
 	for i := range replicas {
-		c.Pods[fmt.Sprintf("etcd-%d", i)] = Pod(fmt.Sprintf("etcd-%d", i), OldRevision)
-		c.Members[i] = &guard.Member{
-			Reached: true, ID: MemberID(i), Cluster: 77, Term: 5, Version: "3.6.16", Read: guard.Yes,
-			First: guard.Sample{Applied: 100, Revision: 90}, Last: guard.Sample{Applied: 100, Revision: 90},
-			Peers: Peers(replicas), DBSize: 1 << 20,
+		c.Pods[fmt.Sprintf("etcd-%d", i)] = fixture.Pod(fmt.Sprintf("etcd-%d", i), fixture.OldRevision)
+		c.Members[i] = &snapshot.Member{
+			Reached: true, ID: fixture.MemberID(i), Cluster: 77, Term: 5, Version: "3.6.16", Read: snapshot.Yes,
+			First: snapshot.Sample{Applied: 100, Revision: 90}, Last: snapshot.Sample{Applied: 100, Revision: 90},
+			Peers: fixture.Peers(replicas), DBSize: 1 << 20,
 		}
 	}
 	return c
@@ -70,7 +71,7 @@ func New(replicas int) *Cluster {
 
 // Outdated gives the StatefulSet a new template that no pod runs yet.
 func (c *Cluster) Outdated() *Cluster {
-	c.StatefulSet.Status.UpdateRevision = NewRevision
+	c.StatefulSet.Status.UpdateRevision = fixture.NewRevision
 	return c
 }
 
@@ -102,7 +103,7 @@ func (c *Cluster) GetStatefulSet(ctx context.Context, _, name string) (set *apps
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
 	if c.StatefulSet == nil || c.StatefulSet.Name != name {
-		return nil, c.Now, NotFound("statefulsets", name)
+		return nil, c.Now, fixture.NotFound("statefulsets", name)
 	}
 	return c.StatefulSet.DeepCopy(), c.Now, nil
 }
@@ -116,7 +117,7 @@ func (c *Cluster) Pod(ctx context.Context, _, name string) (*corev1.Pod, error) 
 	if p := c.Pods[name]; p != nil {
 		return p.DeepCopy(), nil
 	}
-	return nil, NotFound("pods", name)
+	return nil, fixture.NotFound("pods", name)
 }
 
 func (c *Cluster) ConfigMap(ctx context.Context, _, name string) (*corev1.ConfigMap, error) {
@@ -126,7 +127,7 @@ func (c *Cluster) ConfigMap(ctx context.Context, _, name string) (*corev1.Config
 	if m := c.ConfigMaps[name]; m != nil {
 		return m, nil
 	}
-	return nil, NotFound("configmaps", name)
+	return nil, fixture.NotFound("configmaps", name)
 }
 
 func (c *Cluster) Secret(ctx context.Context, _, name string) (*corev1.Secret, error) {
@@ -137,7 +138,7 @@ func (c *Cluster) Secret(ctx context.Context, _, name string) (*corev1.Secret, e
 		s.Name = name
 		return s, nil
 	}
-	return nil, NotFound("secrets", name)
+	return nil, fixture.NotFound("secrets", name)
 }
 
 // ServiceAccount finds those in ServiceAccounts.
@@ -148,7 +149,7 @@ func (c *Cluster) ServiceAccount(ctx context.Context, _, name string) (*corev1.S
 	if slices.Contains(c.ServiceAccounts, name) {
 		return &corev1.ServiceAccount{}, nil
 	}
-	return nil, NotFound("serviceaccounts", name)
+	return nil, fixture.NotFound("serviceaccounts", name)
 }
 
 func (c *Cluster) Budgets(ctx context.Context, _ string) ([]policyv1.PodDisruptionBudget, error) {
@@ -193,12 +194,12 @@ func (c *Cluster) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Cre
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
 	c.Probes++
-	r := etcd.Reading{Members: make([]guard.Member, len(endpoints)), Commit: c.Commit, AlarmsRead: guard.Yes, Auth: guard.No}
+	r := etcd.Reading{Members: make([]snapshot.Member, len(endpoints)), Commit: c.Commit, AlarmsRead: snapshot.Yes, Auth: snapshot.No}
 	for i, e := range endpoints {
 		if m := c.Members[i]; m != nil && !e.Absent {
 			r.Members[i] = *m
 			if m.Reached {
-				r.Members[i].Leader = MemberID(c.Leader)
+				r.Members[i].Leader = fixture.MemberID(c.Leader)
 			}
 		}
 	}
@@ -206,7 +207,7 @@ func (c *Cluster) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Cre
 }
 
 // MoveLeader makes the other member the leader, or returns MoveErr.
-func (c *Cluster) MoveLeader(_ context.Context, leader etcd.Endpoint, _ etcd.Credentials, to guard.ID) error {
+func (c *Cluster) MoveLeader(_ context.Context, leader etcd.Endpoint, _ etcd.Credentials, to snapshot.ID) error {
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
 	c.Calls = append(c.Calls, fmt.Sprintf("move leader at %s", leader.PodName))
@@ -214,7 +215,7 @@ func (c *Cluster) MoveLeader(_ context.Context, leader etcd.Endpoint, _ etcd.Cre
 	if c.MoveErr != nil {
 		return c.MoveErr
 	}
-	c.Leader = int(to - MemberID(0))
+	c.Leader = int(to - fixture.MemberID(0))
 	for _, m := range c.Members {
 		m.Term++
 	}
@@ -222,7 +223,7 @@ func (c *Cluster) MoveLeader(_ context.Context, leader etcd.Endpoint, _ etcd.Cre
 }
 
 // Leads answers as LeadsAnswers says. Without an entry there, only the member at index Leader leads.
-func (c *Cluster) Leads(_ context.Context, e etcd.Endpoint, _ etcd.Credentials) guard.Answer {
+func (c *Cluster) Leads(_ context.Context, e etcd.Endpoint, _ etcd.Credentials) snapshot.Answer {
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
 	c.Calls = append(c.Calls, "does it lead: "+e.PodName)
@@ -230,7 +231,7 @@ func (c *Cluster) Leads(_ context.Context, e etcd.Endpoint, _ etcd.Credentials) 
 		return a
 	}
 	if e.Index == c.Leader {
-		return guard.Yes
+		return snapshot.Yes
 	}
-	return guard.No
+	return snapshot.No
 }

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/testbed"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -46,9 +46,9 @@ func (i *injection) changeTemplate(ctx context.Context) error {
 
 func (i *injection) pause(ctx context.Context) (undo, error) {
 	resume := func(ctx context.Context) error {
-		return Annotate(ctx, i.Testbed, map[string]any{events.AnnotationPaused: nil})
+		return Annotate(ctx, i.Testbed, map[string]any{keys.AnnotationPaused: nil})
 	}
-	return resume, Annotate(ctx, i.Testbed, map[string]any{events.AnnotationPaused: "true"})
+	return resume, Annotate(ctx, i.Testbed, map[string]any{keys.AnnotationPaused: "true"})
 }
 
 // pauseAndDrain drains a node while the rollout is paused. It resumes only when the drain has ended.

@@ -15,7 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/testbed"
@@ -106,7 +106,7 @@ func (t *Trouble) addMembers(ctx context.Context, c *clientv3.Client) error {
 // The incident then lasts until the last disarm.
 func (t *Trouble) FollowAdvice(ctx context.Context, set observer.SetState) {
 	command := fmt.Sprintf("kubectl etcdroll disarm %s -n %s", t.Set.Name, t.Namespace)
-	if !strings.Contains(set.Annotations[events.AnnotationMessage], command) || time.Since(t.lastAdvice) < adviceInterval {
+	if !strings.Contains(set.Annotations[keys.AnnotationMessage], command) || time.Since(t.lastAdvice) < adviceInterval {
 		return
 	}
 	t.lastAdvice = time.Now()
@@ -153,7 +153,7 @@ func (t *Trouble) withEtcd(ctx context.Context, call func(context.Context, *clie
 
 // withholdNodes waits for the halt. The new template selects a label that the nodes get only after that.
 func (i *injection) withholdNodes(ctx context.Context) undo {
-	halted := func(v observer.View) bool { return v.Set.Annotations[events.AnnotationHaltID] != "" }
+	halted := func(v observer.View) bool { return v.Set.Annotations[keys.AnnotationHaltID] != "" }
 	if i.Observer.Until(ctx, haltTimeout, "no halt", halted) != nil {
 		i.Note = "etcdroll did not halt"
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 )
 
@@ -75,7 +75,7 @@ func (c *analysis) checkConvergedMarks(v *Verdict) {
 		if e.set == nil || !e.at().After(c.Started) {
 			continue
 		}
-		now, before := e.set.Annotations[events.AnnotationConvergedRevision], e.setBefore.Annotations[events.AnnotationConvergedRevision]
+		now, before := e.set.Annotations[keys.AnnotationConvergedRevision], e.setBefore.Annotations[keys.AnnotationConvergedRevision]
 		if now == "" || now == before {
 			continue
 		}

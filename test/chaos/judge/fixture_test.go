@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -42,7 +42,7 @@ func newHistory(shape plan.Shape, leader int, faults ...plan.Fault) *historyBuil
 	b.OldRevision = oldRevision
 	b.Report.Deletions = map[int]int{}
 	b.set = observer.SetState{Generation: 1, ObservedGeneration: 1, Replicas: shape.Members, Partition: shape.Members, UpdateRevision: oldRevision, CurrentRevision: oldRevision,
-		OnDelete: shape.OnDelete, Annotations: map[string]string{events.AnnotationConvergedRevision: oldRevision}}
+		OnDelete: shape.OnDelete, Annotations: map[string]string{keys.AnnotationConvergedRevision: oldRevision}}
 	b.write(-2, func(*observer.SetState) {})
 	for i := range shape.Members {
 		b.pod(-2, i, func(p *observer.PodState) { p.UID, p.Revision, p.Ready = "first", oldRevision, true })
@@ -124,7 +124,7 @@ func (b *historyBuilder) evictWithoutReview(second float64, index int) {
 func (b *historyBuilder) allowEviction(second float64, index int) {
 	b.sample(second - 0.1)
 	b.write(second, func(s *observer.SetState) {
-		s.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"eviction": {"index": %d, "podUID": %q, "allowed": "request"}}`, index, b.pods[index].UID)
+		s.Annotations[keys.AnnotationRollout] = fmt.Sprintf(`{"eviction": {"index": %d, "podUID": %q, "allowed": "request"}}`, index, b.pods[index].UID)
 	})
 	b.pod(second, index, func(p *observer.PodState) { p.Evicted = true })
 }
@@ -159,8 +159,8 @@ func (b *historyBuilder) replace(second float64, index int) {
 func (b *historyBuilder) converge(second float64) Record {
 	b.write(second, func(s *observer.SetState) {
 		s.CurrentRevision = newRevision
-		s.Annotations[events.AnnotationPhase] = string(roll.PhaseConverged)
-		s.Annotations[events.AnnotationConvergedRevision] = newRevision
+		s.Annotations[keys.AnnotationPhase] = string(rollout.PhaseConverged)
+		s.Annotations[keys.AnnotationConvergedRevision] = newRevision
 	})
 	b.Converged = b.at(second)
 	return b.finish(second + 5)

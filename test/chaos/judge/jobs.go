@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
@@ -26,7 +26,7 @@ func (c *analysis) checkJobs(v *Verdict) {
 			v.addFinding("Jobs", p.at, fmt.Sprintf("pod %d was %s before %s had passed", p.index, p.how, missing))
 		}
 	}
-	const mark = events.AnnotationConvergedRevision
+	const mark = keys.AnnotationConvergedRevision
 	for _, e := range c.changes {
 		if e.set == nil || !e.at().After(c.Started) || slices.Contains([]string{"", e.setBefore.Annotations[mark]}, e.set.Annotations[mark]) {
 			continue
@@ -120,7 +120,7 @@ func (c *analysis) isEarlyTrial(name string) bool {
 				} `json:"current"`
 			} `json:"jobs"`
 		}
-		err := json.Unmarshal([]byte(s.Annotations[events.AnnotationRollout]), &record)
+		err := json.Unmarshal([]byte(s.Annotations[keys.AnnotationRollout]), &record)
 		return err == nil && record.Jobs.Current.Name == name && record.Jobs.Current.Early
 	})
 }

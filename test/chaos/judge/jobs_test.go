@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -75,7 +75,7 @@ func TestAJobThatIsLeftIsReported(t *testing.T) {
 func TestAnEarlyTrialDoesNotCountAsARehearsal(t *testing.T) {
 	announcing := func(job string) Record {
 		r := rolloutWithJobs("", nil)
-		r.History.Sets[1].Annotations[events.AnnotationRollout] = `{"jobs": {"current": ` + job + `}}`
+		r.History.Sets[1].Annotations[keys.AnnotationRollout] = `{"jobs": {"current": ` + job + `}}`
 		return r
 	}
 	checkFindings(t, announcing(`{"name": "rehearsal 2"}`), "")

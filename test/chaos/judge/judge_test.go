@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -183,7 +183,7 @@ func lastPodDeleted() *historyBuilder {
 
 // Invariant I8 in pkg/roll/doc.go.
 func TestMarkingTheRolloutAsConvergedTooEarlyIsReported(t *testing.T) {
-	mark := func(s *observer.SetState) { s.Annotations[events.AnnotationConvergedRevision] = newRevision }
+	mark := func(s *observer.SetState) { s.Annotations[keys.AnnotationConvergedRevision] = newRevision }
 	early := func(second float64, change func(*observer.SetState)) Record {
 		b := lastPodDeleted()
 		if second < 9 {
@@ -207,7 +207,7 @@ func TestMarkingTheRolloutAsConvergedBeforeTheLastPodIsReadyIsReported(t *testin
 	b.pod(9, 0, func(p *observer.PodState) { *p = observer.PodState{UID: "last", Revision: newRevision} })
 	b.write(9.1, func(s *observer.SetState) { s.Partition = 3 })
 	b.Report.Unlocks[2].Locked = b.at(9.1)
-	b.write(9.5, func(s *observer.SetState) { s.Annotations[events.AnnotationConvergedRevision] = newRevision })
+	b.write(9.5, func(s *observer.SetState) { s.Annotations[keys.AnnotationConvergedRevision] = newRevision })
 	b.pod(11, 0, func(p *observer.PodState) { p.Ready = true })
 	b.Report.Replaced[2].Ready = b.at(11)
 	delete(b.down, 0)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -54,7 +54,7 @@ func (c *analysis) lowestFirst() bool {
 // waitsForNode says whether the halt is for the pod that has no node. Nobody resumes such a round, so it converges
 // only if autoResume ends the halt.
 func (c *analysis) waitsForNode(h Halt) bool {
-	return h.Reason == string(roll.ReasonUnschedulable) &&
+	return h.Reason == string(rollout.ReasonUnschedulable) &&
 		slices.ContainsFunc(c.incidents(plan.NoNode), func(i Incident) bool { return c.isDuring(h.At, i, 0) })
 }
 

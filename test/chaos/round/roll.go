@@ -6,8 +6,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -58,17 +58,17 @@ func (r *Round) waitForEnd(ctx context.Context) {
 }
 
 func isHalted(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
+	return v.Set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted)
 }
 
 // resume resumes the rollout, as a person does who has read the reason of the halt.
 func (r *Round) resume(ctx context.Context, v observer.View) {
-	id := v.Set.Annotations[events.AnnotationHaltID]
+	id := v.Set.Annotations[keys.AnnotationHaltID]
 	if id == "" || r.resumedHalts[id] {
 		return
 	}
 	r.resumedHalts[id] = true
-	if fault.Annotate(ctx, r.Testbed, map[string]any{events.AnnotationResume: id}) == nil {
+	if fault.Annotate(ctx, r.Testbed, map[string]any{keys.AnnotationResume: id}) == nil {
 		r.record.Resumed++
 	}
 }
@@ -87,10 +87,10 @@ func convergedAt(h observer.History, faultsOver time.Time) time.Time {
 func haltsIn(r judge.Record) (found []judge.Halt) {
 	last := ""
 	for _, s := range r.History.Sets {
-		id := s.Annotations[events.AnnotationHaltID]
-		halted := s.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
+		id := s.Annotations[keys.AnnotationHaltID]
+		halted := s.Annotations[keys.AnnotationPhase] == string(rollout.PhaseHalted)
 		if halted && id != last && s.At.After(r.Started) {
-			found = append(found, judge.Halt{At: s.At, ID: id, Reason: s.Annotations[events.AnnotationReason], Message: s.Annotations[events.AnnotationMessage]})
+			found = append(found, judge.Halt{At: s.At, ID: id, Reason: s.Annotations[keys.AnnotationReason], Message: s.Annotations[keys.AnnotationMessage]})
 		}
 		if halted {
 			last = id
@@ -142,7 +142,7 @@ func changesSince(from time.Time, states []observer.SetState) (changes []string)
 	var before observer.SetState
 	for _, s := range states {
 		if s.At.After(from) && (s.Generation != before.Generation || !maps.Equal(s.Annotations, before.Annotations)) {
-			changes = append(changes, fmt.Sprintf("version %d, phase %q", s.ResourceVersion, s.Annotations[events.AnnotationPhase]))
+			changes = append(changes, fmt.Sprintf("version %d, phase %q", s.ResourceVersion, s.Annotations[keys.AnnotationPhase]))
 		}
 		before = s
 	}

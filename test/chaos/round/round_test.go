@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -16,15 +16,15 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func at(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
 
-func state(second int, phase roll.Phase, halt string) observer.SetState {
+func state(second int, phase rollout.Phase, halt string) observer.SetState {
 	return observer.SetState{At: at(second), Annotations: map[string]string{
-		events.AnnotationPhase: string(phase), events.AnnotationHaltID: halt, events.AnnotationReason: "NotHealthy"}}
+		keys.AnnotationPhase: string(phase), keys.AnnotationHaltID: halt, keys.AnnotationReason: "NotHealthy"}}
 }
 
 func TestEachHaltIsCountedOnce(t *testing.T) {
 	r := judge.Record{Started: at(0), History: observer.History{Sets: []observer.SetState{
-		state(-1, roll.PhaseHalted, "before"), state(1, roll.PhaseRolling, ""), state(2, roll.PhaseHalted, "a"), state(3, roll.PhaseHalted, "a"),
-		state(4, roll.PhaseRolling, ""), state(5, roll.PhaseHalted, "b"), state(6, roll.PhaseConverged, ""),
+		state(-1, rollout.PhaseHalted, "before"), state(1, rollout.PhaseRolling, ""), state(2, rollout.PhaseHalted, "a"), state(3, rollout.PhaseHalted, "a"),
+		state(4, rollout.PhaseRolling, ""), state(5, rollout.PhaseHalted, "b"), state(6, rollout.PhaseConverged, ""),
 	}}}
 	got := haltsIn(r)
 	if len(got) != 2 || got[0].ID != "a" || !got[0].At.Equal(at(2)) || got[1].ID != "b" || got[1].Reason != "NotHealthy" {
@@ -75,12 +75,12 @@ func TestTheMaximumDurationGrowsWithTheMembers(t *testing.T) {
 }
 
 func TestALateStatusOfKubernetesIsNoChangeAfterTheEnd(t *testing.T) {
-	end, onlyStatus := state(1, roll.PhaseConverged, ""), state(3, roll.PhaseConverged, "")
+	end, onlyStatus := state(1, rollout.PhaseConverged, ""), state(3, rollout.PhaseConverged, "")
 	onlyStatus.CurrentRevision = "new"
 	if got := changesSince(at(2), []observer.SetState{end, onlyStatus}); len(got) != 0 {
 		t.Errorf("a new status counts: %q", got)
 	}
-	if got := changesSince(at(2), []observer.SetState{end, state(3, roll.PhaseRolling, "")}); len(got) != 1 {
+	if got := changesSince(at(2), []observer.SetState{end, state(3, rollout.PhaseRolling, "")}); len(got) != 1 {
 		t.Errorf("a new annotation must count once: %q", got)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -25,11 +25,11 @@ type schedule struct {
 // followSchedule closes and opens the window, and approves the last member. It ends a wait only when etcdroll reports
 // it, so a rollout that ignores the setting runs into the judge. A write that fails is repeated at the next call.
 func (r *Round) followSchedule(ctx context.Context, set observer.SetState) {
-	reason := roll.Reason(set.Annotations[events.AnnotationReason])
+	reason := rollout.Reason(set.Annotations[keys.AnnotationReason])
 	if r.Features.ClosedFor > 0 {
-		r.moveWindow(ctx, reason == roll.ReasonWaitingForWindow)
+		r.moveWindow(ctx, reason == rollout.ReasonWaitingForWindow)
 	}
-	if r.Features.ApproveAfter > 0 && reason == roll.ReasonLastMemberHeld {
+	if r.Features.ApproveAfter > 0 && reason == rollout.ReasonLastMemberHeld {
 		r.approve(ctx, set.UpdateRevision)
 	}
 }
@@ -48,7 +48,7 @@ func (r *Round) moveWindow(ctx context.Context, waits bool) {
 		if w.Opened.IsZero() {
 			w.Opened = time.Now() // before the write, which can succeed in spite of an error
 		}
-		resume := map[string]any{events.AnnotationResume: fmt.Sprint("settings-", time.Now().UnixMilli())} // as the plugin does
+		resume := map[string]any{keys.AnnotationResume: fmt.Sprint("settings-", time.Now().UnixMilli())} // as the plugin does
 		if r.SetWindow(ctx, true) == nil && fault.Annotate(ctx, r.Testbed, resume) == nil {
 			r.schedule.lastResume = time.Now()
 		}
@@ -63,7 +63,7 @@ func (r *Round) approve(ctx context.Context, revision string) {
 		return
 	}
 	r.record.Approvals = append(r.record.Approvals, judge.Approval{At: time.Now(), Revision: revision})
-	if fault.Annotate(ctx, r.Testbed, map[string]any{events.AnnotationLastMemberApproved: revision}) == nil {
+	if fault.Annotate(ctx, r.Testbed, map[string]any{keys.AnnotationLastMemberApproved: revision}) == nil {
 		r.schedule.heldSince = time.Now()
 	}
 }

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -75,7 +75,7 @@ func (s *Testbed) SetWindow(ctx context.Context, open bool) error {
 	if err != nil {
 		return err
 	}
-	name := s.Observer.Set().Annotations[events.AnnotationConfig]
+	name := s.Observer.Set().Annotations[keys.AnnotationConfig]
 	_, err = s.Cluster.Client.CoreV1().ConfigMaps(s.Namespace).Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
 	return err
 }
@@ -84,7 +84,7 @@ func (s *Testbed) SetWindow(ctx context.Context, open bool) error {
 func (s *Testbed) createHooks(ctx context.Context) error {
 	for _, name := range s.hooks() {
 		cronJob := &batchv1.CronJob{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{events.AnnotationStatefulSet: s.Set.Name}},
+			ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{keys.AnnotationStatefulSet: s.Set.Name}},
 			Spec:       batchv1.CronJobSpec{Schedule: "@yearly", Suspend: new(true)},
 		}
 		cronJob.Spec.JobTemplate.Spec.Template.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{

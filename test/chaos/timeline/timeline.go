@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -85,13 +85,13 @@ func setChanges(before, s observer.SetState) (lines []string) {
 		}
 		say("step %d: %s", a.Seq, step)
 	}
-	for _, key := range []string{events.AnnotationPhase, events.AnnotationReason, events.AnnotationPaused, events.AnnotationConvergedRevision, events.AnnotationResume, events.AnnotationHaltID} {
+	for _, key := range []string{keys.AnnotationPhase, keys.AnnotationReason, keys.AnnotationPaused, keys.AnnotationConvergedRevision, keys.AnnotationResume, keys.AnnotationHaltID} {
 		if s.Annotations[key] != before.Annotations[key] {
-			say("%s %q", strings.TrimPrefix(key, events.Prefix), s.Annotations[key])
+			say("%s %q", strings.TrimPrefix(key, keys.Prefix), s.Annotations[key])
 		}
 	}
-	if s.Annotations[events.AnnotationReason] != before.Annotations[events.AnnotationReason] && s.Annotations[events.AnnotationMessage] != "" {
-		say("message %q", s.Annotations[events.AnnotationMessage])
+	if s.Annotations[keys.AnnotationReason] != before.Annotations[keys.AnnotationReason] && s.Annotations[keys.AnnotationMessage] != "" {
+		say("message %q", s.Annotations[keys.AnnotationMessage])
 	}
 	return lines
 }

@@ -20,7 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/kubectl"
 	"github.com/etcdroll/etcdroll/pkg/trigger"
 	"github.com/etcdroll/etcdroll/test/golden"
@@ -109,7 +109,7 @@ func keysTable(t *testing.T, title string) string {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), root+"pkg/events/keys.go", nil, parser.ParseComments)
 	must(t, err)
-	keys, listed := map[string]string{"AuthenticationNone": code(events.AuthenticationNone)}, []*ast.ValueSpec{}
+	names, listed := map[string]string{"AuthenticationNone": code(keys.AuthenticationNone)}, []*ast.ValueSpec{}
 	for _, declaration := range file.Decls {
 		block, ok := declaration.(*ast.GenDecl)
 		if !ok || block.Tok != token.CONST {
@@ -118,7 +118,7 @@ func keysTable(t *testing.T, title string) string {
 		for _, spec := range block.Specs {
 			constant := spec.(*ast.ValueSpec)
 			if sum, ok := constant.Values[0].(*ast.BinaryExpr); ok { // Prefix + "name"
-				keys[constant.Names[0].Name] = code(events.Prefix + strings.Trim(sum.Y.(*ast.BasicLit).Value, `"`))
+				names[constant.Names[0].Name] = code(keys.Prefix + strings.Trim(sum.Y.(*ast.BasicLit).Value, `"`))
 			}
 			if strings.HasPrefix(block.Doc.Text(), title) {
 				listed = append(listed, constant)
@@ -133,8 +133,8 @@ func keysTable(t *testing.T, title string) string {
 			t.Fatalf("the comment of %s must begin with its name", name)
 		}
 		meaning = regexp.MustCompile(`\b(Annotation|Authentication)[A-Z]\w+`).ReplaceAllStringFunc(
-			strings.TrimPrefix(meaning, "is "), func(other string) string { return keys[other] })
-		text += row(keys[name], meaning)
+			strings.TrimPrefix(meaning, "is "), func(other string) string { return names[other] })
+		text += row(names[name], meaning)
 	}
 	return text
 }

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
@@ -134,13 +134,13 @@ func (o Options) statefulSet() *appsv1.StatefulSet {
 		},
 	}
 	if !o.Native {
-		set.Labels = map[string]string{events.LabelManaged: "true"}
+		set.Labels = map[string]string{keys.LabelManaged: "true"}
 	}
 	if o.Config != nil && !o.Native {
-		set.Annotations[events.AnnotationConfig] = o.configName()
+		set.Annotations[keys.AnnotationConfig] = o.configName()
 	}
 	if o.Release != "" {
-		set.Annotations[events.AnnotationRelease] = o.Release
+		set.Annotations[keys.AnnotationRelease] = o.Release
 	}
 	if o.TLSSecret != "" {
 		o.useTLS(&set.Spec.Template.Spec)

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // JobState is the Job of a rehearsal or a hook, or one of its pods, at one resourceVersion. Only an observer of
@@ -40,8 +40,8 @@ func (o *Observer) addJobPod(event watch.EventType, pod *corev1.Pod) {
 }
 
 func newJobState(event watch.EventType, version string, labels, podAnnotations map[string]string) JobState {
-	return JobState{At: time.Now(), ResourceVersion: parseVersion(version), Kind: labels[events.LabelJob], Deleted: event == watch.Deleted,
-		Revision: podAnnotations[events.AnnotationRevision], Replaced: ordinal(podAnnotations[events.AnnotationPod])}
+	return JobState{At: time.Now(), ResourceVersion: parseVersion(version), Kind: labels[keys.LabelJob], Deleted: event == watch.Deleted,
+		Revision: podAnnotations[keys.AnnotationRevision], Replaced: ordinal(podAnnotations[keys.AnnotationPod])}
 }
 
 // rehearsalPassed says whether all containers have ended or pass their probes, and etcd has accepted its flags. The

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 func TestARehearsalPassesWhenEtcdAcceptsItsFlagsAndItsPodIsNoMember(t *testing.T) {
@@ -25,7 +25,7 @@ func TestARehearsalPassesWhenEtcdAcceptsItsFlagsAndItsPodIsNoMember(t *testing.T
 	} {
 		// The random end of the name can be a number.
 		pod := &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{
-			Name: "etcd-rehearsal-a-24567", Labels: map[string]string{events.LabelJob: "rehearsal", batchv1.JobNameLabel: "etcd-rehearsal-a"}}}
+			Name: "etcd-rehearsal-a-24567", Labels: map[string]string{keys.LabelJob: "rehearsal", batchv1.JobNameLabel: "etcd-rehearsal-a"}}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "etcd", State: c.pull}, {Name: "etcd-flags", State: c.flags}}
 		o := &Observer{changed: make(chan struct{})}
 		o.addStored(watch.Modified, encode(t, pod), 7)

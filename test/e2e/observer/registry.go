@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 )
 
@@ -111,7 +111,7 @@ func (o *Observer) addStored(event watch.EventType, value []byte, revision int64
 	case *batchv1.Job:
 		o.addJob(event, stored)
 	case *corev1.Pod:
-		if stored.Labels[events.LabelJob] != "" {
+		if stored.Labels[keys.LabelJob] != "" {
 			o.addJobPod(event, stored)
 		} else {
 			o.addPod(event, stored)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Mark is the moment at which a report begins.
@@ -270,7 +270,7 @@ func (r *Report) findEarlyMarks(changes []change) {
 			pods[c.pod.Index] = *c.pod
 			continue
 		}
-		marked := c.set.Annotations[events.AnnotationConvergedRevision]
+		marked := c.set.Annotations[keys.AnnotationConvergedRevision]
 		isNew := marked != "" && marked != lastMarked
 		outdated := countOutdatedFrom(0, pods, *c.set)
 		if c.afterMark && isNew && (!c.set.Locked() || outdated > 0) {

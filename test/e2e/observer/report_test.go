@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -55,7 +55,7 @@ func (h *history) set(partition int) *history { return h.setWithRecord(partition
 func (h *history) setWithRecord(partition int, record string) *history {
 	when, version := h.next()
 	h.observer.sets = append(h.observer.sets, SetState{At: when, ResourceVersion: version, Replicas: 3, Partition: partition,
-		UpdateRevision: newRevision, CurrentRevision: oldRevision, Annotations: map[string]string{events.AnnotationRollout: record}})
+		UpdateRevision: newRevision, CurrentRevision: oldRevision, Annotations: map[string]string{keys.AnnotationRollout: record}})
 	return h
 }
 
@@ -285,7 +285,7 @@ func TestMarkingAStatefulSetConvergedTooEarlyIsReported(t *testing.T) {
 		}
 		h.set(c.partition)
 		latest := h.observer.sets[len(h.observer.sets)-1]
-		latest.Annotations[events.AnnotationConvergedRevision] = newRevision
+		latest.Annotations[keys.AnnotationConvergedRevision] = newRevision
 		if r := h.report(t, m); (len(r.MarkedTooEarly) > 0) != c.tooEarly {
 			t.Errorf("%s: marked too early: %q", c.name, r.MarkedTooEarly)
 		}

@@ -9,8 +9,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // SetState is the StatefulSet at one resourceVersion.
@@ -38,8 +38,8 @@ func (s SetState) Unlocked() bool { return !s.Locked() }
 
 // MarkedConverged says whether etcdroll has marked the current revision as converged.
 func (s SetState) MarkedConverged() bool {
-	return s.ObservedGeneration == s.Generation && s.Annotations[events.AnnotationPhase] == string(roll.PhaseConverged) &&
-		s.Annotations[events.AnnotationConvergedRevision] == s.UpdateRevision
+	return s.ObservedGeneration == s.Generation && s.Annotations[keys.AnnotationPhase] == string(rollout.PhaseConverged) &&
+		s.Annotations[keys.AnnotationConvergedRevision] == s.UpdateRevision
 }
 
 // PodState is one pod at one resourceVersion.
@@ -85,7 +85,7 @@ func newSetState(s *appsv1.StatefulSet) SetState {
 func newPodState(p *corev1.Pod) PodState {
 	state := PodState{
 		At: time.Now(), ResourceVersion: parseVersion(p.ResourceVersion), Index: ordinal(p.Name), UID: string(p.UID),
-		Revision: p.Labels[events.PodRevisionLabel], Node: p.Spec.NodeName, IP: p.Status.PodIP,
+		Revision: p.Labels[keys.PodRevisionLabel], Node: p.Spec.NodeName, IP: p.Status.PodIP,
 		Terminating: p.DeletionTimestamp != nil,
 	}
 	if len(p.Spec.Containers) > 0 {
@@ -162,7 +162,7 @@ type Record struct {
 // Record returns the progress of the rollout, which etcdroll keeps in an annotation. It is empty if there is none.
 func (s SetState) Record() Record {
 	var r Record
-	_ = json.Unmarshal([]byte(s.Annotations[events.AnnotationRollout]), &r)
+	_ = json.Unmarshal([]byte(s.Annotations[keys.AnnotationRollout]), &r)
 	return r
 }
 
@@ -174,7 +174,7 @@ type Rollout struct {
 // History reads the annotation with the last rollouts, the oldest first.
 func (s SetState) History() []Rollout {
 	var h []Rollout
-	_ = json.Unmarshal([]byte(s.Annotations[events.AnnotationHistory]), &h)
+	_ = json.Unmarshal([]byte(s.Annotations[keys.AnnotationHistory]), &h)
 	return h
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Set returns the latest state of the StatefulSet.
@@ -159,7 +159,7 @@ func (v View) AllUpdated() bool {
 // Converged says whether etcdroll has finished: it has marked the StatefulSet as converged,
 // the StatefulSet is locked, and etcdroll no longer owns the partition.
 func (v View) Converged() bool {
-	ownsPartition := slices.Contains(v.Set.PartitionManagers, events.FieldManager)
+	ownsPartition := slices.Contains(v.Set.PartitionManagers, keys.FieldManager)
 	// Kubernetes ends its own update by changing the current revision, but not with the strategy OnDelete.
 	kubernetesHasFinished := v.Set.OnDelete || v.Set.CurrentRevision == v.Set.UpdateRevision
 	return v.AllUpdated() && v.AllUp() && kubernetesHasFinished && v.Set.MarkedConverged() && v.Set.Locked() && !ownsPartition
@@ -170,8 +170,8 @@ func (v View) String() string {
 	var b strings.Builder
 	s := v.Set
 	fmt.Fprintf(&b, "partition %d/%d, generation %d (observed %d), target %s, current %s, phase %q, reason %q, message %q, managers of the partition %v", s.Partition, s.Replicas,
-		s.Generation, s.ObservedGeneration, s.UpdateRevision, s.CurrentRevision, s.Annotations[events.AnnotationPhase],
-		s.Annotations[events.AnnotationReason], s.Annotations[events.AnnotationMessage], s.PartitionManagers)
+		s.Generation, s.ObservedGeneration, s.UpdateRevision, s.CurrentRevision, s.Annotations[keys.AnnotationPhase],
+		s.Annotations[keys.AnnotationReason], s.Annotations[keys.AnnotationMessage], s.PartitionManagers)
 	for _, p := range v.Pods {
 		fmt.Fprintf(&b, "; pod %d %s ready=%v terminating=%v deleted=%v restarts=%d", p.Index, p.Revision, p.Ready, p.Terminating, p.Deleted, p.Restarts)
 	}

@@ -12,8 +12,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/audit"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -188,10 +188,10 @@ func (s *site) until(t *testing.T, what string, condition func(observer.View) bo
 	must(t, s.observer.Until(t.Context(), patience, what, condition))
 }
 
-func (s *site) awaitPhase(t *testing.T, phase roll.Phase) {
+func (s *site) awaitPhase(t *testing.T, phase rollout.Phase) {
 	t.Helper()
 	s.until(t, "the phase is "+string(phase), func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationPhase] == string(phase)
+		return v.Set.Annotations[keys.AnnotationPhase] == string(phase)
 	})
 }
 

@@ -13,8 +13,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/e2e/audit"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -137,13 +137,13 @@ func (s *site) goodChangeWithPause(t *testing.T) {
 	}
 	s.kubectl(t, "etcdroll pause etcd")
 	release()
-	s.awaitPhase(t, roll.PhasePaused)
+	s.awaitPhase(t, rollout.PhasePaused)
 
 	// This change makes the tool apply the StatefulSet, without a new template.
 	s.change(t, "annotations: {", "annotations: {team: storage, ")
 	s.awaitEtcd(t, s.tool.paused)
 	s.until(t, "the tool applies the annotation", func(v observer.View) bool { return v.Set.Annotations["team"] != "" })
-	if v := s.observer.View(); !events.IsPaused(v.Set.Annotations) || v.Pods[1].Revision == v.Set.UpdateRevision {
+	if v := s.observer.View(); !keys.IsPaused(v.Set.Annotations) || v.Pods[1].Revision == v.Set.UpdateRevision {
 		t.Fatalf("the pause has not held: %s", v)
 	}
 	s.kubectl(t, "etcdroll resume etcd")
@@ -159,7 +159,7 @@ func (s *site) refusedChange(t *testing.T) {
 	mark := s.observer.Mark()
 	revert := s.change(t, "--data-dir=/var/lib/etcd/data", "--data-dir=/var/lib/etcd/moved")
 	s.awaitEtcd(t, degraded)
-	s.awaitPhase(t, roll.PhaseBlocked)
+	s.awaitPhase(t, rollout.PhaseBlocked)
 	revert()
 	s.finish(t, mark, noRestart)
 }
@@ -181,7 +181,7 @@ func (s *site) missingImage(t *testing.T) {
 		_, err = jobs.Get(t.Context(), before.Items[0].Name, metav1.GetOptions{})
 		return err == nil
 	})
-	s.awaitPhase(t, roll.PhaseBlocked)
+	s.awaitPhase(t, rollout.PhaseBlocked)
 	s.awaitEtcd(t, progressing)
 	revert()
 	s.finish(t, mark, noRestart)
@@ -198,7 +198,7 @@ func (s *site) halt(t *testing.T) {
       containers:
 `)
 	s.awaitEtcd(t, degraded)
-	s.awaitPhase(t, roll.PhaseHalted)
+	s.awaitPhase(t, rollout.PhaseHalted)
 	revert()
 	s.finish(t, mark, map[int]int{2: 2})
 }

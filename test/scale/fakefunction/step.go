@@ -10,8 +10,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/scale/fleet"
 )
 
@@ -42,23 +43,23 @@ func (s *Function) step(ctx context.Context, request events.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	var record roll.Record
-	if err := json.Unmarshal([]byte(set.Annotations[events.AnnotationRollout]), &record); err != nil {
+	var record rollout.Record
+	if err := json.Unmarshal([]byte(set.Annotations[keys.AnnotationRollout]), &record); err != nil {
 		return answer{}, fmt.Errorf("read record: %w", err)
 	}
 	switch {
 	case request.Kind == events.KindContinue && request.Seq != record.Seq: // another event has made this step already
 		return nothingToDo, nil
-	case set.Annotations[events.AnnotationHaltedRevision] != "":
-		return s.standStill(ctx, set, record, request, roll.PhaseHalted, roll.ReasonNotReady)
-	case events.IsPaused(set.Annotations):
-		return s.standStill(ctx, set, record, request, roll.PhasePaused, roll.ReasonPaused)
-	case set.Annotations[events.AnnotationPhase] == string(roll.PhaseBlocked):
+	case set.Annotations[keys.AnnotationHaltedRevision] != "":
+		return s.standStill(ctx, set, record, request, rollout.PhaseHalted, rollout.ReasonNotReady)
+	case keys.IsPaused(set.Annotations):
+		return s.standStill(ctx, set, record, request, rollout.PhasePaused, rollout.ReasonPaused)
+	case set.Annotations[keys.AnnotationPhase] == string(rollout.PhaseBlocked):
 		return tryAgain, nil
 	case set.Generation != set.Status.ObservedGeneration:
 		return poll(request, record, shortPollInterval), nil
 	case request.Hold.WaitsFor != "":
-		return s.standStill(ctx, set, record, request, roll.PhasePending, roll.ReasonWaitingForTurn)
+		return s.standStill(ctx, set, record, request, rollout.PhasePending, rollout.ReasonWaitingForTurn)
 	}
 	pods, err := s.fleet.PodRevisions(ctx, set.Name)
 	if err != nil {
@@ -72,13 +73,13 @@ func (s *Function) step(ctx context.Context, request events.Request) (answer, er
 }
 
 // standStill notes why the rollout waits, once. The trigger sends events until the StatefulSet shows its hold.
-func (s *Function) standStill(ctx context.Context, set *appsv1.StatefulSet, record roll.Record, request events.Request, phase roll.Phase, reason roll.Reason) (answer, error) {
+func (s *Function) standStill(ctx context.Context, set *appsv1.StatefulSet, record rollout.Record, request events.Request, phase rollout.Phase, reason rollout.Reason) (answer, error) {
 	next := fleet.NewRecord(set, record.Seq+1)
-	next.Hold = roll.Hold(request.Hold)
-	if next.Hold == record.Hold && set.Annotations[events.AnnotationReason] == string(reason) {
+	next.Hold = rollout.Hold(request.Hold)
+	if next.Hold == record.Hold && set.Annotations[keys.AnnotationReason] == string(reason) {
 		return nothingToDo, nil
 	}
-	_, err := s.write(ctx, set, next, fleet.Replicas, string(phase), map[string]any{events.AnnotationReason: reason})
+	_, err := s.write(ctx, set, next, fleet.Replicas, string(phase), map[string]any{keys.AnnotationReason: reason})
 	if apierrors.IsConflict(err) {
 		return tryAgain, nil
 	}
@@ -87,11 +88,11 @@ func (s *Function) standStill(ctx context.Context, set *appsv1.StatefulSet, reco
 
 // poll makes no step. Only a continue event is followed by another one, so that their number does
 // not grow.
-func poll(request events.Request, record roll.Record, delay time.Duration) answer {
+func poll(request events.Request, record rollout.Record, delay time.Duration) answer {
 	return answer{continues: request.Kind == events.KindContinue, seq: record.Seq, delay: delay, status: http.StatusAccepted}
 }
 
-func (s *Function) change(ctx context.Context, set *appsv1.StatefulSet, record roll.Record, pods [fleet.Replicas]string, request events.Request) (answer, error) {
+func (s *Function) change(ctx context.Context, set *appsv1.StatefulSet, record rollout.Record, pods [fleet.Replicas]string, request events.Request) (answer, error) {
 	target := set.Status.UpdateRevision
 	partition := int(*set.Spec.UpdateStrategy.RollingUpdate.Partition)
 	isOpen := partition < fleet.Replicas
@@ -106,21 +107,21 @@ func (s *Function) change(ctx context.Context, set *appsv1.StatefulSet, record r
 	next.Pods = record.Pods // between two steps, they show the trigger that the rollout has begun
 	switch {
 	case isOpen:
-		return s.write(ctx, set, next, fleet.Replicas, string(roll.PhaseRolling), nil)
+		return s.write(ctx, set, next, fleet.Replicas, string(rollout.PhaseRolling), nil)
 	case index >= 0:
-		next.Pods = map[int]roll.PodRecord{index: {Began: time.Now()}}
-		next.Step = &roll.Step{Kind: roll.StepReplace, Index: index, Target: target, Partition: index, Started: time.Now()}
-		a, err := s.write(ctx, set, next, index, string(roll.PhaseRolling), nil)
+		next.Pods = map[int]rollout.PodRecord{index: {Began: time.Now()}}
+		next.Step = &rollout.Step{Kind: rollout.StepReplace, Index: index, Target: target, Partition: index, Started: time.Now()}
+		a, err := s.write(ctx, set, next, index, string(rollout.PhaseRolling), nil)
 		if err == nil {
 			s.replacing.Go(func() { s.replacePod(set.Name, index) })
 			a.delay = shortPollInterval
 		}
 		return a, err
-	case set.Annotations[events.AnnotationConvergedRevision] != target:
+	case set.Annotations[keys.AnnotationConvergedRevision] != target:
 		// This must come before the write, because the trigger starts the next rollout right after the write.
 		s.setRolling(set.Name, false)
 		next.Done = true
-		return s.write(ctx, set, next, fleet.Replicas, string(roll.PhaseConverged), map[string]any{events.AnnotationConvergedRevision: target})
+		return s.write(ctx, set, next, fleet.Replicas, string(rollout.PhaseConverged), map[string]any{keys.AnnotationConvergedRevision: target})
 	case fleet.OwnsPartition(set):
 		if err := s.fleet.DisownPartition(ctx, set); err != nil {
 			return answer{}, err
@@ -142,12 +143,12 @@ func highestOutdated(pods [fleet.Replicas]string, target string) int {
 	return -1
 }
 
-func (s *Function) write(ctx context.Context, set *appsv1.StatefulSet, record roll.Record, partition int, phase string, annotations map[string]any) (answer, error) {
+func (s *Function) write(ctx context.Context, set *appsv1.StatefulSet, record rollout.Record, partition int, phase string, annotations map[string]any) (answer, error) {
 	text, err := json.Marshal(record)
 	if err != nil {
 		return answer{}, err
 	}
-	all := map[string]any{events.AnnotationRollout: string(text), events.AnnotationPhase: phase, events.AnnotationReason: phase}
+	all := map[string]any{keys.AnnotationRollout: string(text), keys.AnnotationPhase: phase, keys.AnnotationReason: phase}
 	for key, value := range annotations {
 		all[key] = value
 	}

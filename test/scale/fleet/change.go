@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // ChangeTemplate changes the version of etcd, as the owner of the StatefulSet does. It returns the
@@ -29,7 +29,7 @@ func (f *Fleet) ChangeTemplate(ctx context.Context, name, version string) (time.
 // begins.
 func (f *Fleet) Unblock(ctx context.Context, name string) error {
 	return f.patch(ctx, name, map[string]any{"metadata": map[string]any{"annotations": map[string]any{
-		events.AnnotationPaused: nil, events.AnnotationHaltedRevision: nil, events.AnnotationHaltID: nil, events.AnnotationPhase: nil,
+		keys.AnnotationPaused: nil, keys.AnnotationHaltedRevision: nil, keys.AnnotationHaltID: nil, keys.AnnotationPhase: nil,
 	}}}, owner)
 }
 
@@ -90,7 +90,7 @@ func (f *Fleet) PodRevisions(ctx context.Context, name string) (revisions [Repli
 		pod, err := f.client.CoreV1().Pods(f.Namespace).Get(ctx, podName(name, index), metav1.GetOptions{})
 		switch {
 		case err == nil:
-			revisions[index] = pod.Labels[events.PodRevisionLabel]
+			revisions[index] = pod.Labels[keys.PodRevisionLabel]
 		case !apierrors.IsNotFound(err):
 			return revisions, fmt.Errorf("read pod: %w", err)
 		}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Configure gives the first count StatefulSets these settings of etcdroll.
@@ -21,7 +21,7 @@ func (f *Fleet) Configure(ctx context.Context, count int, settings string) error
 	if _, err := f.client.CoreV1().ConfigMaps(f.Namespace).Create(ctx, config, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create ConfigMap: %w", err)
 	}
-	annotation := map[string]any{"metadata": map[string]any{"annotations": map[string]string{events.AnnotationConfig: config.Name}}}
+	annotation := map[string]any{"metadata": map[string]any{"annotations": map[string]string{keys.AnnotationConfig: config.Name}}}
 	return ForEach(ctx, count, 16, func(ctx context.Context, i int) error { return f.patch(ctx, Name(i), annotation, owner) })
 }
 

@@ -19,10 +19,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -137,32 +137,32 @@ func (f *Fleet) annotate(ctx context.Context, set *appsv1.StatefulSet, condition
 		return err
 	}
 	annotations := map[string]string{
-		events.AnnotationRollout: string(text),
-		events.AnnotationPhase:   string(roll.PhaseConverged), events.AnnotationReason: "Converged",
-		events.AnnotationMessage: "every pod is at the target revision, and the set is locked",
+		keys.AnnotationRollout: string(text),
+		keys.AnnotationPhase:   string(rollout.PhaseConverged), keys.AnnotationReason: "Converged",
+		keys.AnnotationMessage: "every pod is at the target revision, and the set is locked",
 	}
 	switch condition {
 	case Converged:
-		annotations[events.AnnotationConvergedRevision] = target
+		annotations[keys.AnnotationConvergedRevision] = target
 	case Outdated:
 	case Halted:
-		annotations[events.AnnotationPhase], annotations[events.AnnotationHaltedRevision], annotations[events.AnnotationHaltID] = string(roll.PhaseHalted), target, "halt-1"
+		annotations[keys.AnnotationPhase], annotations[keys.AnnotationHaltedRevision], annotations[keys.AnnotationHaltID] = string(rollout.PhaseHalted), target, "halt-1"
 	case Paused:
-		annotations[events.AnnotationPhase], annotations[events.AnnotationPaused] = string(roll.PhasePaused), "true"
+		annotations[keys.AnnotationPhase], annotations[keys.AnnotationPaused] = string(rollout.PhasePaused), "true"
 	case Blocked:
-		annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
+		annotations[keys.AnnotationPhase] = string(rollout.PhaseBlocked)
 	}
 	owners, _ := finalOwners(set)
-	return f.patch(ctx, set.Name, map[string]any{"metadata": map[string]any{"annotations": annotations, "managedFields": owners}}, events.FieldManager)
+	return f.patch(ctx, set.Name, map[string]any{"metadata": map[string]any{"annotations": annotations, "managedFields": owners}}, keys.FieldManager)
 }
 
 // NewRecord returns the record that the function writes during a rollout to the update revision.
-func NewRecord(set *appsv1.StatefulSet, seq int64) roll.Record {
-	members := map[int]guard.ID{}
+func NewRecord(set *appsv1.StatefulSet, seq int64) rollout.Record {
+	members := map[int]snapshot.ID{}
 	for index := range Replicas {
-		members[index] = observetest.MemberID(index)
+		members[index] = fixture.MemberID(index)
 	}
-	return roll.Record{UID: string(set.UID), Seq: seq, Target: set.Status.UpdateRevision, LeaderMoves: 1, Members: members}
+	return rollout.Record{UID: string(set.UID), Seq: seq, Target: set.Status.UpdateRevision, LeaderMoves: 1, Members: members}
 }
 
 func (f *Fleet) patch(ctx context.Context, name string, change any, fieldManager string) error {

@@ -3,7 +3,8 @@ package fleet
 import (
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
@@ -15,7 +16,7 @@ func NewMembers(set string) Members {
 	m := Members{observetest.New(Replicas)}
 	for _, member := range m.Members {
 		for index := range member.Peers {
-			member.Peers[index] = guard.Peer{ID: observetest.MemberID(index), Name: podName(set, index)}
+			member.Peers[index] = snapshot.Peer{ID: fixture.MemberID(index), Name: podName(set, index)}
 		}
 	}
 	return m

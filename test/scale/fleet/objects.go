@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 )
 
 // Replicas is the size of every StatefulSet.
@@ -47,7 +47,7 @@ func newSet(namespace, name, version string) *appsv1.StatefulSet {
 	replicas, partition := int32(Replicas), int32(Replicas)
 	return &appsv1.StatefulSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name,
-			Labels:      map[string]string{events.LabelManaged: "true", "app": name, "app.kubernetes.io/part-of": "fleet"},
+			Labels:      map[string]string{keys.LabelManaged: "true", "app": name, "app.kubernetes.io/part-of": "fleet"},
 			Annotations: map[string]string{"example.com/owner": "team-a"}},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, ServiceName: name, Selector: &metav1.LabelSelector{MatchLabels: podLabels(name)},
@@ -89,7 +89,7 @@ func field(name, path string) corev1.EnvVar {
 
 func newPod(set *appsv1.StatefulSet, index int, version string) *corev1.Pod {
 	labels := podLabels(set.Name)
-	labels[events.PodRevisionLabel] = Revision(set.Name, version)
+	labels[keys.PodRevisionLabel] = Revision(set.Name, version)
 	labels["statefulset.kubernetes.io/pod-name"] = podName(set.Name, index)
 	labels["apps.kubernetes.io/pod-index"] = fmt.Sprint(index)
 	spec := podSpec(set.Name, version)

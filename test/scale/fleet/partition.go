@@ -6,8 +6,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // SetPartition changes the partition and annotations as the function does. It fails if the
@@ -16,7 +16,7 @@ func (f *Fleet) SetPartition(ctx context.Context, set *appsv1.StatefulSet, parti
 	return f.patch(ctx, set.Name, map[string]any{
 		"metadata": map[string]any{"resourceVersion": set.ResourceVersion, "annotations": annotations},
 		"spec":     map[string]any{"updateStrategy": map[string]any{"rollingUpdate": map[string]any{"partition": partition}}},
-	}, events.FieldManager)
+	}, keys.FieldManager)
 }
 
 // OwnsPartition says whether DisownPartition would change the field managers.
@@ -27,7 +27,7 @@ func OwnsPartition(set *appsv1.StatefulSet) bool {
 
 // finalOwners returns the managedFields that the function leaves after a rollout.
 func finalOwners(set *appsv1.StatefulSet) (_ []metav1.ManagedFieldsEntry, changed bool) {
-	return ownership.Anchored(set, events.FieldManager, ownership.Partition)
+	return ownership.Anchored(set, keys.FieldManager, ownership.Partition)
 }
 
 // DisownPartition ends that etcdroll is a field manager of the partition, as the function does
@@ -36,5 +36,5 @@ func (f *Fleet) DisownPartition(ctx context.Context, set *appsv1.StatefulSet) er
 	owners, _ := finalOwners(set)
 	return f.patch(ctx, set.Name, map[string]any{
 		"metadata": map[string]any{"resourceVersion": set.ResourceVersion, "managedFields": owners},
-	}, events.FieldManager)
+	}, keys.FieldManager)
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 func TestATemplateIsTriedBeforeItsWindow(t *testing.T) {
@@ -47,7 +47,7 @@ func TestAMistakeIsRefusedAtEachMomentOfTheTrialBefore(t *testing.T) {
 func TestAWindowThatHidesACrashViolatesP11(t *testing.T) {
 	w := newWorld(config{features: window | rehearsal}, false)
 	w.applyNew(func(t *template) { t.flaw = crashes })
-	w.status.Phase = roll.PhasePending
+	w.status.Phase = rollout.PhasePending
 	if w.judgeArrival(); len(w.violations) != 1 {
 		t.Errorf("%q", w.violations)
 	}

@@ -3,7 +3,8 @@ package story
 import (
 	"strconv"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -79,22 +80,22 @@ func (w *world) wasShown(i int) shown {
 
 // askInVain is what a blind function learns about the members.
 func (w *world) askInVain(o *roll.Observed) {
-	o.Auth = guard.Unknown
+	o.Auth = snapshot.Unknown
 	if w.barred == byPermission {
 		o.Members = nil
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
 		return
 	}
 	allReject := w.barred == byCredentials
 	for i := range o.Members {
 		rejects := w.barred == byCredentials && w.listens(i)
-		o.Members[i].Problem = pick(rejects, guard.Unauthenticated, guard.TimedOut)
+		o.Members[i].Problem = pick(rejects, snapshot.Unauthenticated, snapshot.TimedOut)
 		if w.barred == byCredentials && !rejects {
 			w.noteReading(i, false)
 		}
 		allReject = allReject && (rejects || !w.hasNode(i))
 	}
 	if allReject {
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
+		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
 	}
 }

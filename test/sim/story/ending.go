@@ -3,7 +3,7 @@ package story
 import (
 	"fmt"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // mostWork is what a rollout that cannot go on may do in a day. It has room for one retry of a rehearsal in each hour,
@@ -47,14 +47,14 @@ func (w *world) disarmIfUpdated() {
 // judgeWayOut is P6 for a manifest with a partition.
 func (w *world) judgeWayOut() {
 	for i := range w.replicas {
-		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != roll.PhaseHalted && w.wayOut() == "" {
+		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != rollout.PhaseHalted && w.wayOut() == "" {
 			w.violate(wakesUpToDate, i, "a pod keeps the old template that it woke with, and no way out is printed")
 		}
 	}
 }
 
 func (w *world) converged() bool {
-	return w.status.Phase == roll.PhaseConverged && w.status.ConvergedRevision == revisionNames[w.update]
+	return w.status.Phase == rollout.PhaseConverged && w.status.ConvergedRevision == revisionNames[w.update]
 }
 
 // watchForADay is P4.

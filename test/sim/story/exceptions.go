@@ -3,7 +3,7 @@ package story
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // Exception is a situation in which etcdroll does not hold a property.
@@ -58,7 +58,7 @@ var Exceptions = []Exception{
 			"restore, no pod may ever have run that one. If the API server refuses it, the pod stays missing, and the rollout halted.",
 		func(w *world, _ int) bool {
 			isRefused := w.current != w.update && w.templates[w.current].flaw == notAdmitted
-			return isRefused && !w.maySetRevision() && w.status.Reason == roll.ReasonDeleteNeeded && w.status.HaltID != ""
+			return isRefused && !w.maySetRevision() && w.status.Reason == rollout.ReasonDeleteNeeded && w.status.HaltID != ""
 		},
 	},
 	{
@@ -99,7 +99,7 @@ var Exceptions = []Exception{
 		"no pod is admitted for five minutes of a wake", wakesUpToDate,
 		"etcdroll halts and locks after the ready timeout, so a pod that is still missing gets the current revision.",
 		func(w *world, i int) bool {
-			return w.fates[i].waking && w.noPods.until-w.scaledAt >= readyTimeout && w.status.Reason == roll.ReasonPodNotRecreated
+			return w.fates[i].waking && w.noPods.until-w.scaledAt >= readyTimeout && w.status.Reason == rollout.ReasonPodNotRecreated
 		},
 	},
 	{
@@ -122,7 +122,7 @@ var Exceptions = []Exception{
 			"status. The evicted pod would go back to a template that nothing shows any more, perhaps with an older etcd.",
 		func(w *world, _ int) bool {
 			hasCurrent := slices.ContainsFunc(w.slots[:], func(p slot) bool { return p.exists && p.revision == w.current })
-			return w.answer.reason == roll.ReasonRevisionNotCurrent && !hasCurrent && !w.maySetRevision()
+			return w.answer.reason == rollout.ReasonRevisionNotCurrent && !hasCurrent && !w.maySetRevision()
 		},
 	},
 	{

@@ -3,8 +3,9 @@ package story
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -42,7 +43,7 @@ func (w *world) function(intent roll.Intent) roll.Decision {
 // passesLastCheck runs the function's own last check. An event takes no time, so the pods are still as it has read them.
 func (w *world) passesLastCheck(o *roll.Observed, d roll.Decision) bool {
 	return lastcheck.Passes(o, d, lastcheck.Reader{
-		Pods: func(indexes []int) (pods []guard.Pod) {
+		Pods: func(indexes []int) (pods []snapshot.Pod) {
 			for _, i := range indexes {
 				pods = append(pods, o.Pod(i))
 			}
@@ -55,7 +56,7 @@ func (w *world) passesLastCheck(o *roll.Observed, d roll.Decision) bool {
 	})
 }
 
-func (w *world) write(write *roll.Write) {
+func (w *world) write(write *rollout.Write) {
 	w.judgeWrite(write)
 	w.record, w.status = write.Record, write.Status
 	if write.SetPartition && !w.onDelete && write.Partition != w.partition {
@@ -93,7 +94,7 @@ func (w *world) call(e roll.Effect) {
 
 // answer is the function's last one to the webhook.
 type answer struct {
-	reason   roll.Reason
+	reason   rollout.Reason
 	prepares bool // it has taken a step, such as a leader move
 }
 
@@ -107,7 +108,7 @@ func (w *world) askWebhook(i int) (allowed bool) {
 
 // job is the Job of a rehearsal or a hook. The zero value is none.
 type job struct {
-	kind            roll.JobKind
+	kind            rollout.JobKind
 	name            string
 	index, revision int
 	scheduled, ends seconds
@@ -117,7 +118,7 @@ type job struct {
 	stuck           bool // and that Kubernetes retries without end
 }
 
-func (w *world) createJob(j *roll.Job) {
+func (w *world) createJob(j *rollout.Job) {
 	if j == nil || j.Name == w.job.name {
 		return
 	}
@@ -125,7 +126,7 @@ func (w *world) createJob(j *roll.Job) {
 	f := w.templates[revision].flaw
 	w.job = job{kind: j.Kind, name: j.Name, index: j.Index, revision: revision, ends: w.now + 10, fails: w.jobsFail}
 	switch j.Kind {
-	case roll.JobRehearsal:
+	case rollout.JobRehearsal:
 		w.job.early, w.job.scheduled = j.Early, pick(j.Early, w.now, w.findsNodeAt(j.Index, revision))
 		w.job.ends = w.job.scheduled + w.rehearsalTakes()
 		coolsDown := func(p slot) bool { return p.ready && p.revision == revision && w.now-p.readyChanged < 30 }
@@ -133,13 +134,13 @@ func (w *world) createJob(j *roll.Job) {
 		w.job.flawed = f == crashes || f == unpullable || f == notAdmitted
 		w.job.stuck = w.job.flawed && f != crashes
 		w.job.fails = w.job.fails || w.job.flawed
-	case roll.JobAfterEach:
+	case rollout.JobAfterEach:
 		w.job.fails = w.job.fails || f == failsHook
-	case roll.JobBefore:
+	case rollout.JobBefore:
 		w.work.backups++
 	}
 	if w.jobsSlow {
-		w.job.ends = max(w.now, w.job.scheduled) + pick(j.Kind == roll.JobRehearsal, 6*minute, 35*minute)
+		w.job.ends = max(w.now, w.job.scheduled) + pick(j.Kind == rollout.JobRehearsal, 6*minute, 35*minute)
 	}
 	w.judgeJobStart(j)
 	w.work.jobs++
@@ -148,9 +149,9 @@ func (w *world) createJob(j *roll.Job) {
 func (w *world) endJob() {
 	switch j := w.job; {
 	case j.fails, j.early: // an early trial covers no restart
-	case j.kind == roll.JobRehearsal:
+	case j.kind == rollout.JobRehearsal:
 		w.fates[j.index].rehearsed = j.revision
-	case j.kind == roll.JobBefore:
+	case j.kind == rollout.JobBefore:
 		w.backedUp = j.revision
 	}
 	w.unwatchedChange()

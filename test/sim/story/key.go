@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // key is the same for stories that will go on in the same way. It has times as rough ages, and no UIDs, sequence
@@ -137,7 +137,7 @@ var ignored = func() map[reflect.Type][]bool {
 			}
 		}
 	}
-	visit(reflect.TypeFor[roll.Record]())
+	visit(reflect.TypeFor[rollout.Record]())
 	return byType
 }()
 

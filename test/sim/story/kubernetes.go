@@ -1,7 +1,7 @@
 package story
 
 import (
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/sim/statefulset"
 )
 
@@ -68,18 +68,18 @@ func (w *world) passesProbes(i int) bool {
 	return w.templateOf(i).flaw == neverJoins || (w.quorum || !w.parallel) && (!w.alarm || !w.alarmUnready)
 }
 
-func (w *world) trouble(i int) guard.Trouble {
+func (w *world) trouble(i int) snapshot.Trouble {
 	switch p := &w.slots[i]; {
 	case w.now < p.scheduled:
-		return guard.Unschedulable
+		return snapshot.Unschedulable
 	case !p.hasRun:
-		return guard.NoTrouble
+		return snapshot.NoTrouble
 	case w.templateOf(i).flaw == unpullable:
-		return guard.ImageTrouble
+		return snapshot.ImageTrouble
 	case w.cannotRun(i), w.sidecarFails(i) && p.sidecarCrashes:
-		return guard.CrashLoop
+		return snapshot.CrashLoop
 	}
-	return guard.NoTrouble
+	return snapshot.NoTrouble
 }
 
 // controller makes one sync, and says whether it has created or deleted a pod.

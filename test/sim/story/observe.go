@@ -5,7 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -18,9 +19,9 @@ var (
 
 func revisionNamed(name string) int { return slices.Index(revisionNames[:], name) }
 func uidName(uid int) string        { return "uid-" + strconv.Itoa(uid) }
-func quotaBytes(quota int) int64    { return guard.DefaultQuota << quota }
+func quotaBytes(quota int) int64    { return snapshot.DefaultQuota << quota }
 
-func (w *world) memberID(i int) guard.ID { return guard.ID(0x100*(w.cluster+1) + 0xa0 + i) }
+func (w *world) memberID(i int) snapshot.ID { return snapshot.ID(0x100*(w.cluster+1) + 0xa0 + i) }
 
 // observeMetadata reads what the trigger knows: no settings, and not the status of the pods.
 func (w *world) observeMetadata() roll.Observed {
@@ -32,21 +33,21 @@ func (w *world) observeMetadata() roll.Observed {
 	if w.manifestOwns {
 		o.OtherManagers = []string{"helm"}
 	}
-	o.Now, o.Limits = w.now.time(), guard.DefaultLimits()
-	o.Set = guard.Set{
+	o.Now, o.Limits = w.now.time(), snapshot.DefaultLimits()
+	o.Set = snapshot.Set{
 		Namespace: "db", Name: "etcd", UID: "set", Managed: true,
 		Generation: w.generation, ObservedGeneration: w.generation,
-		Strategy:   pick(w.onDelete, guard.OnDelete, guard.RollingUpdate),
-		Management: pick(w.parallel, guard.Parallel, guard.OrderedReady), MaxUnavailable: 1,
+		Strategy:   pick(w.onDelete, snapshot.OnDelete, snapshot.RollingUpdate),
+		Management: pick(w.parallel, snapshot.Parallel, snapshot.OrderedReady), MaxUnavailable: 1,
 		Replicas: w.replicas, Partition: w.partition,
 		CurrentRevision: revisionNames[w.current], UpdateRevision: revisionNames[w.update],
 	}
-	o.Pods = make([]guard.Pod, w.replicas)
+	o.Pods = make([]snapshot.Pod, w.replicas)
 	for i := range w.slots {
 		p := &w.slots[i]
 		o.Set.StatusReplicas += pick(p.exists, 1, 0)
 		if p.exists && i < w.replicas {
-			o.Pods[i] = guard.Pod{
+			o.Pods[i] = snapshot.Pod{
 				Exists: true, Owned: true, UID: uidName(p.uid), Revision: revisionNames[p.revision], Terminating: p.gone > 0,
 			}
 		}
@@ -84,10 +85,10 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 	return o
 }
 
-func (w *world) observeTemplate(revision int) guard.Template {
+func (w *world) observeTemplate(revision int) snapshot.Template {
 	t := w.templates[revision]
-	return guard.Template{
-		Data: guard.Persistent, Grace: 30 * time.Second, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
+	return snapshot.Template{
+		Data: snapshot.Persistent, Grace: 30 * time.Second, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
 		Placement: strconv.Itoa(t.placement),
 	}
 }
@@ -99,11 +100,11 @@ func (w *world) read(o *roll.Observed, d *roll.Decision) {
 		w.askMembers(o)
 		w.compareSuccessors(o)
 		if w.templates[w.update].objection == noCredentials {
-			o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
+			o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
 		}
 	case roll.RightToDelete:
-		o.MayDelete = pick(w.mayDelete(o.Pod(d.Pod).Ready), guard.Yes, guard.No)
-		o.MaySetRevision = pick(w.maySetRevision(), guard.Yes, guard.No)
+		o.MayDelete = pick(w.mayDelete(o.Pod(d.Pod).Ready), snapshot.Yes, snapshot.No)
+		o.MaySetRevision = pick(w.maySetRevision(), snapshot.Yes, snapshot.No)
 	case roll.WhyNotCreated:
 		o.WhyNotCreated = "Kubernetes gives no reason"
 	case roll.JobProgress:
@@ -121,8 +122,8 @@ func (w *world) maySetRevision() bool { return w.rights != noRights && !w.onDele
 
 func (w *world) askMembers(o *roll.Observed) {
 	const index = 1000 // nobody writes, so nobody lags
-	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, guard.No, guard.Unknown, make([]guard.Member, w.replicas)
-	o.Budget = guard.Budget{Read: guard.Yes, Found: !w.noBudget, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
+	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, snapshot.No, snapshot.Unknown, make([]snapshot.Member, w.replicas)
+	o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: !w.noBudget, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
 	if w.losesReading {
 		w.losesReading = false
 		w.extend(&w.blindness, 1)
@@ -131,10 +132,10 @@ func (w *world) askMembers(o *roll.Observed) {
 		w.askInVain(o)
 		return
 	}
-	peers, voting := make([]guard.Peer, 0, maxPods), make([]guard.ID, 0, maxPods)
+	peers, voting := make([]snapshot.Peer, 0, maxPods), make([]snapshot.ID, 0, maxPods)
 	for i := range w.slots {
 		if w.slots[i].member {
-			peers = append(peers, guard.Peer{ID: w.memberID(i), Name: "etcd"})
+			peers = append(peers, snapshot.Peer{ID: w.memberID(i), Name: "etcd"})
 		}
 		if w.votes(i) {
 			voting = append(voting, w.memberID(i))
@@ -146,44 +147,44 @@ func (w *world) askMembers(o *roll.Observed) {
 		w.slots[i].loses = losesNothing
 		w.noteReading(i, w.listens(i) && w.serves(i) && lost == losesNothing)
 		if !w.runs(i) || t.flaw == neverJoins || lost == losesAll {
-			m.Problem = pick(w.runs(i), guard.TimedOut, guard.Unreachable)
+			m.Problem = pick(w.runs(i), snapshot.TimedOut, snapshot.Unreachable)
 			continue
 		}
-		sample := guard.Sample{Applied: index, Revision: index}
-		*m = guard.Member{
-			Reached: true, ID: w.memberID(i), Cluster: guard.ID(0xc0 + w.cluster), Term: uint64(w.term),
-			Version: versions[t.minor], First: sample, Last: sample, Read: guard.No,
+		sample := snapshot.Sample{Applied: index, Revision: index}
+		*m = snapshot.Member{
+			Reached: true, ID: w.memberID(i), Cluster: snapshot.ID(0xc0 + w.cluster), Term: uint64(w.term),
+			Version: versions[t.minor], First: sample, Last: sample, Read: snapshot.No,
 			Peers: peers, ActivePeers: pick(w.votes(i), voting, voting[:0]), DBSize: 1 << 20, Quota: quotaBytes(t.quota),
 		}
 		if w.fullQuota != nobody {
 			m.DBSize = quotaBytes(w.fullQuota)
 		}
 		if w.serves(i) {
-			m.Leader, m.Read, o.AlarmsRead = w.memberID(w.leader), pick(lost == losesRead, guard.No, guard.Yes), guard.Yes
+			m.Leader, m.Read, o.AlarmsRead = w.memberID(w.leader), pick(lost == losesRead, snapshot.No, snapshot.Yes), snapshot.Yes
 			m.StorageFormat, o.Commit = versions[w.clusterMinor][:len("3.6")], pick(i == w.leader, index, o.Commit)
 		}
 	}
-	if w.alarm && o.AlarmsRead == guard.Yes {
-		o.Alarms = []guard.Alarm{{Member: w.memberID(0), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+	if w.alarm && o.AlarmsRead == snapshot.Yes {
+		o.Alarms = []snapshot.Alarm{{Member: w.memberID(0), Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
 	}
 }
 
 func (w *world) compareSuccessors(o *roll.Observed) {
-	successor := func(i, revision int) (s guard.Successor) {
+	successor := func(i, revision int) (s snapshot.Successor) {
 		if quota := w.templates[revision].quota; w.slots[i].exists && quota > w.templateOf(i).quota {
 			s.HigherQuota = quotaBytes(quota)
 		}
 		if why := w.templates[revision].objection; why == conflicts || why == unreadableSecret {
-			s.Conflicts = []guard.Conflict{{Code: guard.CodeValueUnknown, Unreadable: why == unreadableSecret}}
+			s.Conflicts = []snapshot.Conflict{{Code: snapshot.CodeValueUnknown, Unreadable: why == unreadableSecret}}
 		}
 		return s
 	}
-	runsCurrent := slices.ContainsFunc(o.Pods, func(p guard.Pod) bool { return p.Revision == o.Set.CurrentRevision })
-	o.Successors = make([]guard.Successor, w.replicas)
+	runsCurrent := slices.ContainsFunc(o.Pods, func(p snapshot.Pod) bool { return p.Revision == o.Set.CurrentRevision })
+	o.Successors = make([]snapshot.Successor, w.replicas)
 	for i, p := range o.Pods {
 		o.Successors[i] = successor(i, w.update)
 		o.Successors[i].HigherMinor = w.compareImages(i)
-		sameMinor := o.Successors[i].HigherMinor == guard.No && w.templateOf(i).minor == w.templates[w.update].minor
+		sameMinor := o.Successors[i].HigherMinor == snapshot.No && w.templateOf(i).minor == w.templates[w.update].minor
 		o.Successors[i].MayChangeMinor = !sameMinor
 		evicted := p.UID == o.Intent.PodUID || o.Record.Eviction != nil && p.UID == o.Record.Eviction.PodUID
 		if p.Exists && evicted && runsCurrent && !o.RecreatesWithNewTemplate() {
@@ -193,10 +194,10 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 }
 
 // compareImages tells what the names of the pod's image and of the new one say about a higher minor version.
-func (w *world) compareImages(i int) guard.Answer {
+func (w *world) compareImages(i int) snapshot.Answer {
 	old, next := w.templateOf(i), w.templates[w.update]
 	if !w.slots[i].exists || old.byDigest != next.byDigest {
-		return guard.Unknown
+		return snapshot.Unknown
 	}
-	return pick(next.minor > old.minor, guard.Yes, guard.No)
+	return pick(next.minor > old.minor, snapshot.Yes, snapshot.No)
 }

@@ -3,7 +3,7 @@ package story
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // This file judges what happens during a story: P2, P3, P5 and P6. ending.go has P1 and P4. Both use the truth of the
@@ -291,10 +291,10 @@ func (w *world) watchTemplates() {
 		case flaw != crashesLate:
 			r.tried = r.tried || w.now == p.starts
 		case w.now == w.crashesAt(i) && r.failedAt == 0 && i < w.replicas:
-			r.tried, r.failedAt = true, pick(w.status.Phase == roll.PhaseRolling, 0, w.now) // only a step ends in a halt
+			r.tried, r.failedAt = true, pick(w.status.Phase == rollout.PhaseRolling, 0, w.now) // only a step ends in a halt
 		}
 	}
-	if j := w.job; j.kind == roll.JobAfterEach && w.now >= j.ends && w.templates[j.revision].flaw == failsHook {
+	if j := w.job; j.kind == rollout.JobAfterEach && w.now >= j.ends && w.templates[j.revision].flaw == failsHook {
 		w.records[j.revision].tried = true
 	}
 	for revision := 1; revision <= w.newest; revision++ {
@@ -308,13 +308,13 @@ func (w *world) watchTemplates() {
 	}
 }
 
-func (w *world) judgeWrite(write *roll.Write) {
+func (w *world) judgeWrite(write *rollout.Write) {
 	w.judgeBlame(write.Status)
 	w.work.writes++
 	w.work.phases += pick(write.Status.Phase != w.status.Phase, 1, 0)
 	outdated := func(p slot) bool { return p.exists && p.revision != w.update }
 	w.hadItsTurn = w.hadItsTurn || len(write.Record.Pods) > 0 && !slices.ContainsFunc(w.slots[:], outdated)
-	if write.Status.Phase == roll.PhaseConverged {
+	if write.Status.Phase == rollout.PhaseConverged {
 		w.hadItsTurn = false
 		w.finished = revisionNamed(write.Status.ConvergedRevision)
 	}

@@ -1,6 +1,6 @@
 package story
 
-import "github.com/etcdroll/etcdroll/pkg/roll"
+import "github.com/etcdroll/etcdroll/internal/rollout"
 
 // This file judges P11.
 
@@ -8,11 +8,11 @@ func (w *world) waitsForAPerson() bool {
 	return w.paused || w.templateAwaitsApproval() || w.status.HaltID != ""
 }
 
-func (w *world) judgeJobStart(j *roll.Job) {
+func (w *world) judgeJobStart(j *rollout.Job) {
 	switch {
-	case j.Kind == roll.JobRehearsal && j.Early && w.waitsForAPerson():
+	case j.Kind == rollout.JobRehearsal && j.Early && w.waitsForAPerson():
 		w.violate(judgedOnArrival, nobody, "a trial starts while the rollout waits for a person")
-	case j.Kind == roll.JobBefore && w.now < w.opens && !w.alarm:
+	case j.Kind == rollout.JobBefore && w.now < w.opens && !w.alarm:
 		w.violate(judgedOnArrival, nobody, "hooks.before starts outside the window")
 	}
 }

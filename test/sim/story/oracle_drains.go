@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // This file judges P12, P13 and P14, and says why a deadline has cost the quorum.
@@ -71,7 +71,7 @@ func (w *world) othersMayBeUnfound(index int) bool {
 }
 
 func (w *world) haltedAsUnhealthy() bool {
-	return w.status.HaltID != "" && w.status.Reason == roll.ReasonNotHealthy
+	return w.status.HaltID != "" && w.status.Reason == rollout.ReasonNotHealthy
 }
 
 // templateHoldsDrain says that the pod would not come back, or would get a template that it must not get yet.
@@ -173,8 +173,8 @@ func (w *world) judgeBlindStep(i int) {
 }
 
 // judgeBlame is P14 for a write.
-func (w *world) judgeBlame(status roll.Status) {
-	blames := status.HaltID != w.status.HaltID && status.HaltID != "" && status.Reason == roll.ReasonNotHealthy
+func (w *world) judgeBlame(status rollout.Status) {
+	blames := status.HaltID != w.status.HaltID && status.HaltID != "" && status.Reason == rollout.ReasonNotHealthy
 	if !blames || !w.blind() {
 		return
 	}

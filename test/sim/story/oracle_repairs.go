@@ -3,7 +3,7 @@ package story
 import (
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // This file judges repairs and reverts (P8 and P9), and the commands that etcdroll prints (P2).
@@ -44,8 +44,8 @@ func (w *world) judgePromotion() {
 	}
 }
 
-func (w *world) noteRehearsalRead(j *roll.Job) {
-	if j.Kind != roll.JobRehearsal || j.Over || w.job.revision != w.update {
+func (w *world) noteRehearsalRead(j *rollout.Job) {
+	if j.Kind != rollout.JobRehearsal || j.Over || w.job.revision != w.update {
 		return
 	}
 	if r := &w.records[w.update]; w.now >= w.job.ends {
@@ -98,7 +98,7 @@ func (w *world) judgeRevert() {
 
 // judgePrintedCommand runs the command in a copy of the world, as a person would who trusts it.
 func (w *world) judgePrintedCommand() {
-	mayStopAMember := w.status.Phase != roll.PhaseRolling && w.status.Phase != roll.PhaseConverged
+	mayStopAMember := w.status.Phase != rollout.PhaseRolling && w.status.Phase != rollout.PhaseConverged
 	if !w.quorum || !mayStopAMember {
 		return
 	}

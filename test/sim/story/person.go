@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -15,7 +16,7 @@ import (
 func (w *world) templateAwaitsApproval() bool { return w.has(approval) && w.approved != w.update }
 
 func (w *world) awaitsApproval() bool {
-	return w.templateAwaitsApproval() && w.previous != 0 || w.status.Reason == roll.ReasonLastMemberHeld
+	return w.templateAwaitsApproval() && w.previous != 0 || w.status.Reason == rollout.ReasonLastMemberHeld
 }
 
 // approve is kubectl etcdroll approve.
@@ -63,7 +64,7 @@ func (w *world) deleteFrom(first int) {
 }
 
 func (w *world) removeRecord() {
-	w.record, w.shown = roll.Record{History: w.record.History}, [maxPods]shown{}
+	w.record, w.shown = rollout.Record{History: w.record.History}, [maxPods]shown{}
 }
 
 // scaleByCommand applies no manifest, so it leaves the partition alone. The person waits until the pods are gone.
@@ -81,7 +82,7 @@ func (w *world) printedCommand() string {
 	parts := strings.Split(w.status.Message, "run: ")
 	inMessage := parts[len(parts)-1]
 	advice := w.observe(roll.Intent{}).Advice(w.status.Reason)
-	inEveryHalt := pick(w.status.Phase == roll.PhaseHalted, "kubectl etcdroll resume etcd", "") // kubectl etcdroll status adds it
+	inEveryHalt := pick(w.status.Phase == rollout.PhaseHalted, "kubectl etcdroll resume etcd", "") // kubectl etcdroll status adds it
 	for _, line := range []string{inMessage, w.record.Command, advice.Command, inEveryHalt} {
 		for _, c := range commands {
 			if c.pattern.MatchString(line) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -85,12 +85,12 @@ func (w *world) describePod(i int) string {
 	switch p := &w.slots[i]; {
 	case p.gone > 0:
 		return "stopping"
-	case w.trouble(i) == guard.Unschedulable:
+	case w.trouble(i) == snapshot.Unschedulable:
 		return "no-node"
 	case w.now < p.starts:
 		return "starting"
 	case !w.runs(i):
-		return pick(w.trouble(i) == guard.ImageTrouble, "no-image", "crashing")
+		return pick(w.trouble(i) == snapshot.ImageTrouble, "no-image", "crashing")
 	case w.lacksPeers(i):
 		return "cut-off"
 	case !w.votes(i):

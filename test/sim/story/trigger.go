@@ -1,6 +1,9 @@
 package story
 
-import "github.com/etcdroll/etcdroll/pkg/roll"
+import (
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
 
 // trigger is pkg/trigger for the simulated world. It sends an event at once after each change, unless it awaits a pod.
 // While nothing changes, it polls less often than the real one: after 11, 33, 77, 165 and 341 seconds, just past the
@@ -25,7 +28,7 @@ func (w *world) changed() {
 }
 
 func (w *world) podStatusChanged() {
-	if w.status.Phase != roll.PhaseConverged {
+	if w.status.Phase != rollout.PhaseConverged {
 		w.changed()
 	}
 	w.unwatchedChange()
@@ -46,7 +49,7 @@ func (w *world) runTrigger() {
 		return
 	}
 	w.unseen = w.unseen || o.Scheduled() && w.now-w.lastSent >= hour
-	needsEvent := func(hold roll.Hold) bool {
+	needsEvent := func(hold rollout.Hold) bool {
 		o.Intent.Hold = &hold
 		d := roll.Next(o)
 		if d.NothingToDo() {
@@ -54,7 +57,7 @@ func (w *world) runTrigger() {
 		}
 		return !d.NothingToDo() || d.WatchesPods && w.unseen
 	}
-	hold := roll.Hold{RequireApproval: w.has(approval)}
+	hold := rollout.Hold{RequireApproval: w.has(approval)}
 	send := needsEvent(hold)
 	if send && w.otherFirst && waitsToStart(&o) && (w.has(wave) || !o.Scheduled()) {
 		hold.WaitsFor, hold.MaxRolling = "db/other", pick(w.has(wave), 0, 1)
@@ -65,7 +68,7 @@ func (w *world) runTrigger() {
 	case send:
 		w.unseen, w.lastSent = false, w.now
 		switch d := w.function(roll.Intent{Kind: roll.Check, Hold: &hold}); {
-		case w.punctual, d.Reason == roll.ReasonPodMissing && w.awaitsCreation(): // P9 counts these seconds
+		case w.punctual, d.Reason == rollout.ReasonPodMissing && w.awaitsCreation(): // P9 counts these seconds
 			w.due = w.now + w.realDelay(&d)
 		case d.Write == nil && w.lastChange < w.now:
 			w.due = max(w.due, w.now+seconds(d.After.Seconds()))
@@ -75,7 +78,7 @@ func (w *world) runTrigger() {
 	default:
 		w.due = never
 	}
-	if w.status.Phase == roll.PhaseBlocked && w.now < w.opens { // the real one polls often enough to find the opening
+	if w.status.Phase == rollout.PhaseBlocked && w.now < w.opens { // the real one polls often enough to find the opening
 		w.due = min(w.due, w.opens)
 	}
 	if until := secondsAt(w.record.WaitsUntil); o.Scheduled() && until > w.now {
@@ -112,10 +115,10 @@ func waitsToStart(o *roll.Observed) bool {
 // awaitsPod follows pkg/trigger/quiet.go: few events are sent while Kubernetes replaces one pod as planned.
 func (w *world) awaitsPod(o roll.Observed) bool {
 	step := o.Record.Step
-	if step == nil || step.Kind != roll.StepReplace || step.Target != o.Set.UpdateRevision {
+	if step == nil || step.Kind != rollout.StepReplace || step.Target != o.Set.UpdateRevision {
 		return false
 	}
-	o.Intent.Hold = &roll.Hold{RequireApproval: w.has(approval)}
+	o.Intent.Hold = &rollout.Hold{RequireApproval: w.has(approval)}
 	if d := roll.Next(o); d.Write != nil || d.WatchesPods {
 		return false
 	}

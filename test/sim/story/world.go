@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/sim/statefulset"
 )
 
@@ -141,8 +141,8 @@ type world struct {
 
 // annotations are those of the StatefulSet, and the owners of its partition.
 type annotations struct {
-	record                      roll.Record
-	status                      roll.Status
+	record                      rollout.Record
+	status                      rollout.Status
 	paused                      bool
 	resume                      string
 	approved, lastApproved      int // revisions

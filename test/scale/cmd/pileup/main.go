@@ -19,7 +19,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/members"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
@@ -143,17 +143,17 @@ func (b *bench) waitConverged(ctx context.Context) error {
 	for lastStep := time.Now(); ; time.Sleep(2 * time.Second) {
 		sets, err := b.fleet.Sets(ctx)
 		unfinished := slices.IndexFunc(sets, func(s appsv1.StatefulSet) bool {
-			return s.Annotations[events.AnnotationConvergedRevision] != s.Status.UpdateRevision
+			return s.Annotations[keys.AnnotationConvergedRevision] != s.Status.UpdateRevision
 		})
 		if err != nil || unfinished < 0 {
 			return err
 		}
 		set := sets[unfinished]
-		if record := set.Annotations[events.AnnotationRollout]; record != lastRecord {
+		if record := set.Annotations[keys.AnnotationRollout]; record != lastRecord {
 			lastRecord, lastStep = record, time.Now()
 		}
 		if time.Since(lastStep) > time.Minute {
-			return fmt.Errorf("%s stands still: %s", set.Name, set.Annotations[events.AnnotationMessage])
+			return fmt.Errorf("%s stands still: %s", set.Name, set.Annotations[keys.AnnotationMessage])
 		}
 	}
 }
