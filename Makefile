@@ -126,12 +126,12 @@ test-unabridged:
 .PHONY: test-tooling
 test-tooling:
 	packages=$$(test/packages.sh unit $(OWN_TARGET) | grep -vE $(PRODUCT)); $(HEARTBEAT) $(GO_TEST) -timeout 30m $$packages
-	$(WITH_NPM) test/docs/schemas/asyncapi-schema.sh > /dev/null # without the schema, its test would be skipped
+	$(WITH_NPM) test/checks/docs/schemas/asyncapi-schema.sh > /dev/null # without the schema, its test would be skipped
 	modules=$$(test/packages.sh modules $(OWN_TARGET)); for m in $$modules; do $(FEWER_COLLECTIONS) $(HEARTBEAT) go test -C $$m -vet=off ./...; done
 
 .PHONY: test-mutations
 test-mutations: # Remove safety rules from etcdroll one by one; a test must fail each time
-	$(TEST_PRODUCT) -count=1 ./test/mutations/
+	$(TEST_PRODUCT) -count=1 ./test/checks/mutations/
 
 .PHONY: test-race
 test-race: # The unit tests of the product under the race detector
@@ -150,7 +150,7 @@ test-etcd: # What etcdroll asks members of etcd, with each tested version of etc
 	list=; for v in v3.5.24 v3.5.35 v3.6.16 v3.7.3; do list+=$$v=$$($(HEARTBEAT) go run -C test/nodes . build etcd-$$v),; done; \
 	  export ETCDROLL_ETCD=$$list; \
 	  $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m -run ^TestReal ./pkg/etcd/probe/; \
-	  $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m ./internal/template/rehearsal/ ./internal/etcd/etcdflags/
+	  $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m ./internal/template/rehearsal/ ./internal/release/etcdflags/
 
 .PHONY: nodes-programs
 nodes-programs: # Download or build the programs of a cluster with real nodes (cached)
@@ -248,7 +248,7 @@ kind-down: # With Docker: remove the kind cluster
 
 .PHONY: test-gitops
 test-gitops: nodes-programs # The recipes for Argo CD, Flux, Helm and Terraform, and the commands of the documents, on real nodes (root)
-	test/monitoring/promtool.sh
+	test/checks/monitoring/promtool.sh
 	go list -C test/gitops/engines -deps ./... > /dev/null # the tests build these on the nodes, which have no internet access
 	$(ON_NODES) $(E2E_FLAGS) ./test/gitops
 	$(MAKE) test-argocd-flux
@@ -261,11 +261,11 @@ test-argocd-flux: nodes-programs # The real Argo CD and Flux install etcdroll, a
 
 .PHONY: abuse
 abuse: # 100,000 hostile requests at the running function
-	go test -timeout 30m ./test/abuse/ -count=1 -v -requests=100000
+	go test -timeout 30m ./test/checks/abuse/ -count=1 -v -requests=100000
 
 .PHONY: test-alerts
 test-alerts: # Alert rules under promtool (taken from Debian's package if there is none)
-	promtool=$$(test/monitoring/promtool.sh); PROMTOOL=$$promtool $(GO_TEST) ./test/monitoring/
+	promtool=$$(test/checks/monitoring/promtool.sh); PROMTOOL=$$promtool $(GO_TEST) ./test/checks/monitoring/
 
 .PHONY: knative-manifests
 knative-manifests: # the tests read them on the nodes, which have no internet access
@@ -302,7 +302,7 @@ test-npm: npm-modules # The npm package for Pulumi: tsc and unit tests. And the 
 test-pulumi: nodes-programs knative-manifests release-tool test-npm # Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
 	@echo 'test-pulumi: Pulumi and its Kubernetes provider are built first. This takes 40 CPU minutes, unless they are in the cache'
 	go run -C test/pulumi/build . > /dev/null
-	go test -C test/pulumi/build/provider ./test/waits/
+	go test -C test/pulumi/build/provider ./test/checks/waits/
 	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi
 	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi -example
 
@@ -354,7 +354,7 @@ test-release: # A release to registries on loopback (PLATFORMS='linux/amd64 linu
 
 .PHONY: dependencies
 dependencies: # Write docs/dependencies: the modules and licences in each command
-	go test ./test/dependencies/ -run TestWhatIsInEachCommandIsListed -count=1 -args -update
+	go test ./test/checks/dependencies/ -run TestWhatIsInEachCommandIsListed -count=1 -args -update
 
 .PHONY: vulncheck
 vulncheck: # Known vulnerabilities that our code reaches (asks vuln.go.dev, or the mirror in VULNDB)
@@ -363,11 +363,11 @@ vulncheck: # Known vulnerabilities that our code reaches (asks vuln.go.dev, or t
 .PHONY: generate
 generate: # Write the generated parts of the manual and of the tests' READMEs, and the chart's copies from config/
 	UPDATE_GOLDEN=1 go test ./pkg/roll/ -run TestDocuments -count=1
-	UPDATE_GOLDEN=1 go test ./internal/state/settings/ -run TestDocument -count=1
+	UPDATE_GOLDEN=1 go test ./internal/settings/ -run TestDocument -count=1
 	UPDATE_GOLDEN=1 go test ./pkg/kubectl/ -run TestTheReferenceShowsRealOutput -count=1
-	UPDATE_GOLDEN=1 go test ./internal/plugin/explain/ ./test/docs/reference/ -count=1
-	go test ./test/cases/ -count=1 -args -update
-	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/mutations/ ./test/scale/cmd/scale/ ./test/sim/story/ -run TestTheDocument -count=1 -args -update
+	UPDATE_GOLDEN=1 go test ./pkg/kubectl/internal/command/explain/ ./test/checks/docs/reference/ -count=1
+	go test ./test/checks/cases/ -count=1 -args -update
+	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/checks/mutations/ ./test/scale/cmd/scale/ ./test/sim/story/ -run TestTheDocument -count=1 -args -update
 	cp config/network-policy/policies.yaml deploy/charts/etcdroll/files/network-policy.yaml
 	cp config/components/function-changes/policy.yaml deploy/charts/etcdroll/files/function-changes.yaml
 	cp config/components/admission/policy.yaml deploy/charts/etcdroll/files/admission.yaml

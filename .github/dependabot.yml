@@ -1,7 +1,7 @@
 # Modules that pin a version for a test are left out: those in test/nodes/binaries, test/pulumi/build, test/gitops,
-# test/differential, test/docs/etcdtools, test/kind and pkg/fn/testdata. Some of them import the main module, so run
+# test/differential, test/checks/docs/etcdtools, test/kind and pkg/fn/testdata. Some of them import the main module, so run
 # go mod tidy there if an update of it fails their build. Others must have its versions of client-go's dependencies;
-# go test ./test/dependencies names those that differ.
+# go test ./test/checks/dependencies names those that differ.
 version: 2
 updates:
 - package-ecosystem: gomod

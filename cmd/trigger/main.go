@@ -7,9 +7,9 @@ import (
 
 	"knative.dev/pkg/signals"
 
+	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
-	"github.com/etcdroll/etcdroll/pkg/otlp"
-	"github.com/etcdroll/etcdroll/pkg/server"
+	"github.com/etcdroll/etcdroll/pkg/events/otlp"
 	"github.com/etcdroll/etcdroll/pkg/trigger"
 )
 

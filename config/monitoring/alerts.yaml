@@ -1,4 +1,4 @@
-# Each alert has a section in docs/runbooks.md, to which its runbook_url leads. test/monitoring checks this.
+# Each alert has a section in docs/runbooks.md, to which its runbook_url leads. test/checks/monitoring checks this.
 #
 # The metrics come from the trigger, because Prometheus cannot scrape a function that is scaled to zero.
 apiVersion: monitoring.coreos.com/v1

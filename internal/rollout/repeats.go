@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/state/repeat"
+	"github.com/etcdroll/etcdroll/internal/rollout/repeat"
 )
 
 // writeKind is what a write or its call changes.

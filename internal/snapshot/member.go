@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/release"
 )
 
 // Peer is one entry of the member list, in which etcd keeps the members of the cluster.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/release"
 )
 
 // Version is an etcd version without its pre-release part.

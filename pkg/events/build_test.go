@@ -10,7 +10,7 @@ import (
 )
 
 // A broker may drop an event that has the id of an earlier one.
-// Case SS-15 in test/cases.
+// Case SS-15 in test/checks/cases.
 func TestEachRequestOfTheTriggerHasItsOwnID(t *testing.T) {
 	first := NewDiverged(etcd, diverged(), noon)
 	for name, other := range map[string]event.Event{

@@ -54,7 +54,7 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 	}
 }
 
-// Case KN-02 in test/cases.
+// Case KN-02 in test/checks/cases.
 func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 	foreign := event.New()
 	foreign.SetType("dev.knative.sources.ping")
@@ -72,7 +72,7 @@ func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 	}
 }
 
-// Case KN-15 in test/cases.
+// Case KN-15 in test/checks/cases.
 func TestTheErrorNamesTheFieldThatMakesAnEventInvalid(t *testing.T) {
 	continueWith := func(change func(*event.Event)) event.Event {
 		e := NewContinue(etcd, 8, noon, noon, nil)

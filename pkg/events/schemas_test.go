@@ -62,7 +62,7 @@ func TestSchemaExamplesFitThePayloadStructs(t *testing.T) {
 }
 
 // Member ids and raft terms have up to 64 bits. As numbers, JavaScript would round them.
-// Case ET-30 in test/cases.
+// Case ET-30 in test/checks/cases.
 func TestIDsAndTermsAreText(t *testing.T) {
 	properties := loadSchema(t, TypeStepped).Properties
 	for _, name := range []string{"leader", "term"} {

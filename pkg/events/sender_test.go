@@ -20,7 +20,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/binding"
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // wantReply is the argument of Send that asks for an event in the response.
@@ -140,7 +140,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 }
 
 // Go reads HTTP_PROXY once in a process, so the test runs again in a process that has the variable from its start.
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestNoProxyGetsAnEventOrItsToken(t *testing.T) {
 	const sinkVariable = "SINK_BEHIND_PROXY"
 	if sink := os.Getenv(sinkVariable); sink != "" {
@@ -256,7 +256,7 @@ func TestExtraCAIsTrusted(t *testing.T) {
 	}
 }
 
-// Case KN-14 in test/cases.
+// Case KN-14 in test/checks/cases.
 func TestBadSinkSettingsAreNamed(t *testing.T) {
 	if _, err := NewSender(SinkConfig{}); !errors.Is(err, ErrNoSink) || !strings.Contains(err.Error(), "K_SINK") {
 		t.Errorf("no sink: %v", err)

@@ -20,7 +20,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// Cases SS-11 and SS-12 in test/cases.
+// Cases SS-11 and SS-12 in test/checks/cases.
 func TestPodsAreOrderedByNumberAndPartitionIsAnIndex(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Spec.Ordinals = &appsv1.StatefulSetOrdinals{Start: 8} // in alphabetical order, etcd-10 would come first
@@ -38,7 +38,7 @@ func TestPodsAreOrderedByNumberAndPartitionIsAnIndex(t *testing.T) {
 }
 
 // Right before the write, etcdroll asks the member of the pod again whether it leads.
-// Case ET-21 in test/cases.
+// Case ET-21 in test/checks/cases.
 func TestPodIsReplacedOnlyIfItsMemberSaysThatItDoesNotLead(t *testing.T) {
 	for name, c := range map[string]struct {
 		leads    snapshot.Answer
@@ -79,7 +79,7 @@ func TestALeaderBefore33IsReplacedWithoutAMove(t *testing.T) {
 }
 
 // If roll-fn crashes in between, the next event must know that a leader move may be under way.
-// Case ET-01 in test/cases.
+// Case ET-01 in test/checks/cases.
 func TestLeaderMoveIsRecordedBeforeTheLeaderIsAsked(t *testing.T) {
 	cluster := clusterWithLeaderMove()
 	var checkpoints []string
@@ -97,7 +97,7 @@ func TestLeaderMoveIsRecordedBeforeTheLeaderIsAsked(t *testing.T) {
 	}
 }
 
-// Case KN-12 in test/cases.
+// Case KN-12 in test/checks/cases.
 func TestRolloutContinuesAfterAFailedLeaderMove(t *testing.T) {
 	cluster := clusterWithLeaderMove()
 	cluster.MoveErr = errors.New("the leader did not confirm the move in time")
@@ -183,7 +183,7 @@ func withBrokenPod(cluster *fakeCluster) *fakeCluster {
 
 // The lowered partition gives the next pod the new template. But Kubernetes does not replace a pod that is not
 // Ready, so etcdroll deletes it, if its Role allows that.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestBrokenPodIsDeletedWithPermission(t *testing.T) {
 	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
 	cluster.MayDelete = true
@@ -194,7 +194,7 @@ func TestBrokenPodIsDeletedWithPermission(t *testing.T) {
 }
 
 // The broken pod must be deleted, or Kubernetes never creates it with the new template.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestWithoutPermissionTheMessageNamesTheCommand(t *testing.T) {
 	for name, change := range map[string]func(*fakeCluster){
 		"no permission to delete pods": func(*fakeCluster) {},

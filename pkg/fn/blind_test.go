@@ -21,15 +21,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/fixture"
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // memberJoinsAfter is how long the member of a new pod has no vote. Without a probe, the pod is Ready all that time.
@@ -156,7 +156,7 @@ func (w *blindWorld) needsUnlistedSecret() {
 }
 
 // A pool is deleted, so all three nodes are drained at once.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestThreeEvictionsAtOnceKeepTheQuorumWhileTheFunctionIsBlind(t *testing.T) {
 	for cause, blind := range map[string]func(*blindWorld){
 		"resets":   func(w *blindWorld) { w.checkTime = 10 * time.Millisecond },
@@ -201,7 +201,7 @@ func (w *blindWorld) checkDrainOfAllNodes() {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestTheCommandRestartWaitsForAFunctionThatSees(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)
@@ -218,7 +218,7 @@ func TestTheCommandRestartWaitsForAFunctionThatSees(t *testing.T) {
 }
 
 // A new process may be cut off only because its NetworkPolicies are late.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestAProcessThatHasJustStartedEvictsNothingBlindly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)

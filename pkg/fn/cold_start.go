@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/fn/lastcheck"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
-	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

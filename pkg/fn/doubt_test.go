@@ -8,12 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestANewProcessThatIsBlindHoldsTheDrainUntilAPostedResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)

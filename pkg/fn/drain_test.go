@@ -15,9 +15,9 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 )
 
 // seesMembers lets the function reach the healthy members of the fake cluster.
@@ -51,7 +51,7 @@ func (w *blindWorld) asks(pod string, pause, limit time.Duration) (allowed bool,
 	return false, why
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestAMistakeInOurOwnSettingsHoldsNoDrain(t *testing.T) {
 	for name, change := range map[string]func(*blindWorld){
 		"valid settings":           hasSettings("cooldownSeconds: 30"),
@@ -212,7 +212,7 @@ func deletePool(t *testing.T, function func(*blindWorld), pause, restart time.Du
 	return most, stops
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestADeletedPoolKeepsItsQuorumWheneverABudgetAloneWould(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -232,7 +232,7 @@ func TestADeletedPoolKeepsItsQuorumWheneverABudgetAloneWould(t *testing.T) {
 	}
 }
 
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAMistakeInOurOwnSettingsLeavesNoPodWithoutANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)

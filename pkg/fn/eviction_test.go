@@ -16,10 +16,10 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // evictEvent is what the trigger sends when a tool wants to evict this pod.
@@ -138,7 +138,7 @@ func TestNoEvictionIsAllowedIfAnotherPodWasJustEvicted(t *testing.T) {
 // kubectl drain evicts etcd-0 after etcdroll has read the pods, but before it writes.
 // The member still answers during its grace period, so only a new read of the pod shows the
 // eviction.
-// Case SS-27 in test/cases.
+// Case SS-27 in test/checks/cases.
 func TestNoPodIsReplacedIfAnotherWasJustEvicted(t *testing.T) {
 	for name, configure := range map[string]func(*fakeCluster){
 		"OrderedReady": func(*fakeCluster) {},
@@ -169,7 +169,7 @@ func (interruptedBody) Read([]byte) (int, error) { return 0, errors.New("i/o tim
 
 // After a broken connection, the broker must send the event again. After status 400, it would
 // drop the event.
-// Case KN-10 in test/cases.
+// Case KN-10 in test/checks/cases.
 func TestInterruptedRequestBodyIsNotABadRequest(t *testing.T) {
 	r := newRequest(t, divergedEvent())
 	r.Body = io.NopCloser(interruptedBody{})

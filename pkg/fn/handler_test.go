@@ -15,12 +15,12 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // After most of these responses, a broker drops the event. So they are right only for requests
 // that could never succeed. etcdroll must refuse them before it asks the API server.
-// Cases KN-10 and KN-15 in test/cases.
+// Cases KN-10 and KN-15 in test/checks/cases.
 func TestBadRequestsAreRefusedWithTheRightStatus(t *testing.T) {
 	getRequest := newRequest(t, divergedEvent())
 	getRequest.Method = http.MethodGet
@@ -74,7 +74,7 @@ func TestEventInStructuredModeIsAccepted(t *testing.T) {
 	}
 }
 
-// Case KN-02 in test/cases.
+// Case KN-02 in test/checks/cases.
 func TestEventsThatRequestNothingAreIgnored(t *testing.T) {
 	report := events.NewReport(target, events.Stepped{Seq: 1}, noon, nil)
 	unknown := divergedEvent()
@@ -87,7 +87,7 @@ func TestEventsThatRequestNothingAreIgnored(t *testing.T) {
 	}
 }
 
-// Case KN-15 in test/cases.
+// Case KN-15 in test/checks/cases.
 func TestStatefulSetWithoutTheLabelIsNotTouched(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	delete(cluster.StatefulSet.Labels, keys.LabelManaged)
@@ -101,7 +101,7 @@ func TestStatefulSetWithoutTheLabelIsNotTouched(t *testing.T) {
 
 // An event only says which StatefulSet to check. etcdroll reads everything else from
 // the cluster.
-// Case KN-15 in test/cases.
+// Case KN-15 in test/checks/cases.
 func TestPayloadOfAnEventCannotChangeTheStep(t *testing.T) {
 	plain, forged := newFakeCluster(3).withNewTemplate(), newFakeCluster(3).withNewTemplate()
 	sendEvent(t, newHandler(plain), divergedEvent())
@@ -118,7 +118,7 @@ func TestPayloadOfAnEventCannotChangeTheStep(t *testing.T) {
 
 // An event may be late or repeated, when the rollout has long finished. Then etcdroll must read only the
 // StatefulSet and its three pods, and ask no member.
-// Case CG-11 in test/cases.
+// Case CG-11 in test/checks/cases.
 func TestConvergedStatefulSetIsReadButNotWritten(t *testing.T) {
 	cluster := newFakeCluster(3)
 	sendEvent(t, newHandler(cluster), divergedEvent()) // the first event writes the annotation converged-revision
@@ -182,7 +182,7 @@ func TestFailedReadOrWriteGives503(t *testing.T) {
 	}
 }
 
-// Case CG-10 in test/cases.
+// Case CG-10 in test/checks/cases.
 func TestErrorNamesTheForbiddenRequest(t *testing.T) {
 	for _, call := range []string{
 		"get statefulset",

@@ -96,7 +96,7 @@ func (c *jobCluster) hookWasDelayed() bool {
 
 // The rollout runs once for each checkpoint, at which the process then dies. In a disturbed rollout, only the
 // checkpoints near the disturbance are new.
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 	const near = 20
 	stride := 1
@@ -124,7 +124,7 @@ func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 }
 
 // At every seventh checkpoint, a second process handles an event before the first goes on.
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestTwoFunctionsCreateNoJobTwiceAndLeaveNone(t *testing.T) {
 	const every = 7 // more than the checkpoints of one event, so that the second process is not overtaken too
 	for name := range jobScenarios {
@@ -156,7 +156,7 @@ func TestWithoutTheSettingsNoRequestIsAboutJobs(t *testing.T) {
 	}
 }
 
-// Case SS-44 in test/cases.
+// Case SS-44 in test/checks/cases.
 func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 	always := func(err error) []error { return slices.Repeat([]error{err}, 1000) }
 	refusal := func(words string) error {

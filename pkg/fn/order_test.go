@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -43,7 +43,7 @@ func wantMayReplace(t *testing.T, c *fakeCluster, want int, when string) {
 	}
 }
 
-// Cases KN-04 and SS-29 in test/cases.
+// Cases KN-04 and SS-29 in test/checks/cases.
 func TestAnEventAboutAnOlderStateLiftsNoHoldAndStartsNoRollout(t *testing.T) {
 	for name, makeOld := range map[string]func(*events.Diverged){
 		"of a deleted namesake":   func(d *events.Diverged) { d.UID = "uid-before" },
@@ -122,7 +122,7 @@ func TestWhatAnEventLeavesOutDoesNotMakeItOutdated(t *testing.T) {
 }
 
 // The trigger has given the place of the halted rollout to another one.
-// Cases KN-04 and SS-29 in test/cases.
+// Cases KN-04 and SS-29 in test/checks/cases.
 func TestAResumedRolloutWaitsForItsTurn(t *testing.T) {
 	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
 	cluster.StatefulSet.Annotations[keys.AnnotationRollout] =
@@ -148,7 +148,7 @@ func (c losesAnswers) PatchSet(ctx context.Context, namespace, name string, p pa
 	return context.DeadlineExceeded
 }
 
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestARequestEndsAfterAWriteWithAnUnknownResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
@@ -161,7 +161,7 @@ func TestARequestEndsAfterAWriteWithAnUnknownResult(t *testing.T) {
 	})
 }
 
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestALateEventDoesNotDisplaceOneAboutThePresentState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3)

@@ -22,7 +22,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 )
 
 // patchBody decodes the JSON of a merge patch.
@@ -37,7 +37,7 @@ func patchBody(t *testing.T, p patch.Patch) map[string]any {
 
 // The API server refuses a patch with an old resourceVersion. So the patch must contain the observed
 // one. It must change only the partition and the annotations of etcdroll.
-// Case CG-02 in test/cases.
+// Case CG-02 in test/checks/cases.
 func TestPatchFailsIfTheStatefulSetHasChanged(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	sendEvent(t, newHandler(cluster), divergedEvent())

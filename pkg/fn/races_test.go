@@ -23,7 +23,7 @@ import (
 
 // The first step raises the sequence number from 0 to 1. Events with the number 0 are then
 // outdated.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestRepeatedEventTakesNoSecondStep(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	first := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
@@ -55,7 +55,7 @@ func TestWhileWaitingOnlyTheCurrentContinueEventGetsANextEvent(t *testing.T) {
 }
 
 // The user changes the template again right before etcdroll writes.
-// Case CG-02 in test/cases.
+// Case CG-02 in test/checks/cases.
 func TestAfterAConflictTheFunctionObservesAndDecidesAgain(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	var changeTemplate sync.Once
@@ -76,7 +76,7 @@ func TestAfterAConflictTheFunctionObservesAndDecidesAgain(t *testing.T) {
 
 // Another client changes the StatefulSet right before each write. After maxTries, etcdroll may give up, because
 // the trigger sends a new event for each change.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestRepeatedConflictsAreNoError(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.Before["patch statefulset"] = func() { cluster.Touch() }
@@ -86,7 +86,7 @@ func TestRepeatedConflictsAreNoError(t *testing.T) {
 	}
 }
 
-// Case KN-11 in test/cases.
+// Case KN-11 in test/checks/cases.
 func TestTwoFunctionsAtOnceTakeOneStep(t *testing.T) {
 	cluster := clusterWithLeaderMove()
 	bothHaveRead := func() bool { return cluster.Count("get statefulset") >= 2 }
@@ -128,7 +128,7 @@ func TestNoLeaderMoveIfTheWriteMayHaveFailed(t *testing.T) {
 // StatefulSet again. But if the gate fails only because Kubernetes is already replacing etcd-2, a
 // lock would bring the old revision back. The replacement can begin after etcdroll has read the
 // pods, so etcdroll must read etcd-2 again before it locks.
-// Case SS-05 in test/cases.
+// Case SS-05 in test/checks/cases.
 func TestStatefulSetIsNotLockedWhileItsPodIsBeingReplaced(t *testing.T) {
 	memberSilent := func(cluster *fakeCluster) { cluster.Members[2].Reached = false }
 	budgetUsedUp := func(cluster *fakeCluster) {
@@ -189,7 +189,7 @@ func (s *silentAPI) Pod(ctx context.Context, namespace, name string) (*corev1.Po
 
 // Before etcdroll locks the StatefulSet, it reads etcd-2 again, because Kubernetes may already be
 // replacing this pod. But the lock is more urgent than the answer.
-// Case SS-04 in test/cases.
+// Case SS-04 in test/checks/cases.
 func TestStatefulSetIsLockedEvenIfThePodCannotBeReadAgain(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	sendEvent(t, newHandler(cluster), divergedEvent()) // lets Kubernetes replace etcd-2

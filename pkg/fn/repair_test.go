@@ -31,7 +31,7 @@ func repairingHandler(cluster *fakeCluster) *Handler {
 	return h
 }
 
-// Case SS-32 in test/cases.
+// Case SS-32 in test/checks/cases.
 func TestARepairPatchesTheStatusAndThenDeletesThePod(t *testing.T) {
 	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
 	h := repairingHandler(cluster)
@@ -53,7 +53,7 @@ func TestAPolicyThatProtectsReadyPodsCountsAsAMissingRight(t *testing.T) {
 	}
 }
 
-// Case SS-34 in test/cases.
+// Case SS-34 in test/checks/cases.
 func TestAnUnguardedRestartGivesAWarning(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate = nil

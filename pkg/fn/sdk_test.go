@@ -15,7 +15,7 @@ import (
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 const (

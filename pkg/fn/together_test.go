@@ -12,12 +12,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // slowMembers answers only after the read of a member without peers has timed out.
@@ -41,7 +41,7 @@ func newWorldWithSickMember(t *testing.T, replicas int, broker bool) *blindWorld
 }
 
 // A node group is deleted, so all pods are asked for, again and again. Only the eviction of the sick member can pass.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestRequestsThatComeTogetherDoNotStarveTheOneThatHelps(t *testing.T) {
 	for _, replicas := range []int{3, 5, 9} {
 		for _, broker := range []bool{false, true} {
@@ -78,7 +78,7 @@ func (w *blindWorld) checkSickMemberGoesAtOnce(apart, sickAfter time.Duration) {
 }
 
 // The checks run side by side, and each finds all members healthy.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestOfEvictionsThatAreCheckedTogetherOnlyOnePasses(t *testing.T) {
 	for _, broker := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestOfEvictionsThatAreCheckedTogetherOnlyOnePasses(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestADecisionOutlastsARefusalButNoOtherChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*appsv1.StatefulSet)

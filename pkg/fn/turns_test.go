@@ -42,7 +42,7 @@ func sendInBackground(t *testing.T, h *Handler, e event.Event, options ...func(*
 
 // The thousand events arrive while etcdroll handles an earlier event (the first reconciliation). Then it
 // must handle only the newest of them (the second reconciliation).
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestAThousandEqualEventsCauseTwoReconciliations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()
@@ -103,7 +103,7 @@ func TestAResumeThatCannotBeWrittenIsSentAgain(t *testing.T) {
 
 // Of many events that only ask for a check, one is enough. But a resume must never be
 // skipped.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestResumeIsCarriedOutAmongAThousandOtherEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()

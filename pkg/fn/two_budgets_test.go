@@ -29,7 +29,7 @@ func TestTwoBudgetsHoldNoRollout(t *testing.T) {
 	wantMayReplace(t, cluster, mayReplaceEtcd2, "beside two budgets")
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestTwoBudgetsAreNamedInTheRefusalAndNoLeaderMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)

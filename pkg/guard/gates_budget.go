@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 

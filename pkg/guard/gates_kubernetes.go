@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 

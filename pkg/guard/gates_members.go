@@ -9,10 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 )
 
 // memberProblems calls problem for every member that must be healthy. problem says what is

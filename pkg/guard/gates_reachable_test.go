@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // reachable is a healthy cluster without a cool-down. Its names resolve, are cached for 5 seconds, and all
@@ -63,7 +63,7 @@ func lost(i, j int) func(*snapshot.Snapshot) {
 }
 
 // Member 0 leads. A message means that the gate fails.
-// Case ET-43 in test/cases.
+// Case ET-43 in test/checks/cases.
 func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 	const temporary, lasting = true, false
 	oldAddress := snapshot.Name{Current: snapshot.No, Address: "10.0.0.9"}

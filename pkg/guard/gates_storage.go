@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 

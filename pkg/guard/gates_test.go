@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -50,7 +50,7 @@ func TestEveryGatePassesOnAHealthyCluster(t *testing.T) {
 }
 
 // Each line has one fault and the gates that fail because of it.
-// id is the number of the case in test/cases, if it has one. Messages have the ids of
+// id is the number of the case in test/checks/cases, if it has one. Messages have the ids of
 // members in hex: 65 is member 1, whose id is 101.
 func TestEachFaultFailsItsGate(t *testing.T) {
 	cases := []struct {
@@ -143,7 +143,7 @@ func TestNoHardGatePassesWithoutData(t *testing.T) {
 	}
 }
 
-// Case ET-11 in test/cases.
+// Case ET-11 in test/checks/cases.
 func TestOnlyABrokenPodMayBeDown(t *testing.T) {
 	s := healthy(3)
 	s.Pods[2].Ready, s.Members[2] = false, snapshot.Member{} // pod 2 is broken
@@ -237,7 +237,7 @@ func TestOnlyNoSpaceAlarmsCanBeOverridden(t *testing.T) {
 
 // The commit index is read before the members are asked, so a member may have applied
 // more.
-// Case ET-37 in test/cases.
+// Case ET-37 in test/checks/cases.
 func TestAMemberAheadOfTheCommitIndexDoesNotLag(t *testing.T) {
 	if lag := snapshot.Lag(snapshot.Snapshot{Commit: 5}, snapshot.Member{Last: snapshot.Sample{Applied: 9}}); lag != 0 {
 		t.Errorf("lag %d", lag)

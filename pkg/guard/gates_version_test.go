@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/release"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // Each line has the target version, the versions of the three members, a further change,
 // whether the gate passes, and a part of its message. The name may begin with the number of
-// the case in test/cases. An empty target version means that the image tag names none.
+// the case in test/checks/cases. An empty target version means that the image tag names none.
 // The gate then reads it from the members on the new revision.
 func TestUpgradeSupported(t *testing.T) {
 	updated := func(s *snapshot.Snapshot) { s.Pods[2].Revision = s.Set.UpdateRevision }

@@ -16,10 +16,10 @@ import (
 var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/internal/lookup",
 	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
-	"github.com/etcdroll/etcdroll/internal/advice/deletion", "github.com/etcdroll/etcdroll/internal/etcd/quorum",
-	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags", "github.com/etcdroll/etcdroll/internal/advice/runbook",
-	"github.com/etcdroll/etcdroll/internal/state/repeat", "github.com/etcdroll/etcdroll/internal/advice/safetext",
-	"github.com/etcdroll/etcdroll/internal/etcd/release", "github.com/etcdroll/etcdroll/internal/state/oldnames",
+	"github.com/etcdroll/etcdroll/internal/deletion", "github.com/etcdroll/etcdroll/internal/snapshot/quorum",
+	"github.com/etcdroll/etcdroll/internal/release/etcdflags", "github.com/etcdroll/etcdroll/internal/advice/runbook",
+	"github.com/etcdroll/etcdroll/internal/rollout/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
+	"github.com/etcdroll/etcdroll/internal/release", "github.com/etcdroll/etcdroll/internal/oldnames",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "reflect", "regexp",
 	"slices", "sort", "strconv", "strings", "time",
 }
@@ -27,7 +27,7 @@ var allowedImports = []string{
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/advice/deletion", "../../internal/etcd/quorum", "../../internal/state/repeat", "../../internal/etcd/release", "../../internal/lookup", "../../internal/state/oldnames").CombinedOutput()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/snapshot/quorum", "../../internal/rollout/repeat", "../../internal/release", "../../internal/lookup", "../../internal/oldnames").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

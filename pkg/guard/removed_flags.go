@@ -3,7 +3,7 @@ package guard
 import (
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
+	"github.com/etcdroll/etcdroll/internal/release/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 

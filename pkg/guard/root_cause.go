@@ -3,9 +3,9 @@ package guard
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 )
 
 // One pod that is down fails up to a dozen gates. This file says which failure follows from which, so that a message

@@ -12,10 +12,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestAdoptNamesMistakesInManifests(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 func TestAnAdoptionFitsOneScreenAndLosesNoFinding(t *testing.T) {

@@ -19,9 +19,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // clusterWithEtcdroll returns a cluster with etcdroll, the StatefulSet and its pods.

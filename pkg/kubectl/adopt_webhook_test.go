@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 func TestAdoptWarnsOfAWebhookThatIsInstalledAndDoesNotAnswer(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAVolumeIsLostOnlyWithItsMachine(t *testing.T) {
 	for name, test := range map[string]struct {
 		label   string

@@ -9,9 +9,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 func (w *dataWorld) expectsHashes(after string, want [5]int) {
@@ -21,7 +21,7 @@ func (w *dataWorld) expectsHashes(after string, want [5]int) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestALostMemberCostsTheOthersTwoHashes(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.places[1].disk = disk{}
@@ -42,7 +42,7 @@ func TestTheStepsOfAReplacementCauseNoFurtherHash(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAReplacementComparesAgainAfterAChange(t *testing.T) {
 	for name, change := range map[string]func(w *dataWorld){
 		"an election":   func(w *dataWorld) { w.leader = 2 },
@@ -72,7 +72,7 @@ func TestStatusHashesIfRevisionsContradict(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestResumeForgetsOnlyADifferenceThatTheStatusShows(t *testing.T) {
 	remembers := func(s *appsv1.StatefulSet) {
 		record, _ := json.Marshal(rollout.Record{

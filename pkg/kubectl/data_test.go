@@ -58,7 +58,7 @@ func (w *dataWorld) heals() {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestFollowingTheAdviceHeals(t *testing.T) {
 	for name, test := range map[string]struct {
 		size    int
@@ -110,7 +110,7 @@ func TestAnInterruptedReplacementDeletesOneClaim(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestOnlyAPersonChoosesBetweenTwoHistories(t *testing.T) {
 	for name, split := range map[string]func(w *dataWorld){
 		"a cluster of its own":     func(w *dataWorld) { w.places[2].alone, w.places[2].history = true, 1 },
@@ -138,7 +138,7 @@ func TestOnlyAPersonChoosesBetweenTwoHistories(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestNothingIsDeletedUnlessAQuorumWithTheSameDataStays(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.places[0].rot = 1
@@ -157,7 +157,7 @@ func TestNothingIsDeletedUnlessAQuorumWithTheSameDataStays(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestTheClaimOfAListedVoterStays(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.places[1].disk = disk{}
@@ -179,7 +179,7 @@ func TestTheClaimOfAListedVoterStays(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestALearnerThatMayHaveCopiedDamageIsNotPromoted(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.places[1].disk = disk{}
@@ -192,7 +192,7 @@ func TestALearnerThatMayHaveCopiedDamageIsNotPromoted(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestHashesThatCannotBeComparedMeanNoDamage(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.hashesFail = true
@@ -216,7 +216,7 @@ func TestStatusHashesOnlyOnSuspicion(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestWhatWouldStopTheNewMemberShowsBeforehand(t *testing.T) {
 	for version, code := range map[string]int{"3.4.40": 2, "3.5.29": 2, "3.5.30": 0, "3.6.10": 2, "3.6.11": 0, "3.7.0": 0} {
 		inWorld(t, 5, nil, func(w *dataWorld) {

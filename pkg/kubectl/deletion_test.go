@@ -14,7 +14,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -73,7 +73,7 @@ func storedMessage(t *testing.T, c *testCluster) string {
 var givesNoAnswer = snapshot.Member{Problem: snapshot.TimedOut, Detail: "no answer"}
 
 // Only the function cannot reach etcd-1. Then etcd-0 crashes, before the function's next check.
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestAStoredCommandIsJudgedAgain(t *testing.T) {
 	c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate), oldRevision)...)
 	healthy := c.members[1]
@@ -118,7 +118,7 @@ func deletedClaim(pod string, policy corev1.PersistentVolumeReclaimPolicy) []run
 }
 
 // The claims were deleted by mistake. Later all members run out of memory, and the owner raises the limit.
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestNoCommandDeletesAPodBeforeTheVolumeOfItsDeletedClaimIsRetained(t *testing.T) {
 	for _, policy := range []corev1.PersistentVolumeReclaimPolicy{"Delete", "Retain"} {
 		objects := []runtime.Object{newStatefulSet(markConverged, changeTemplate)}
@@ -144,7 +144,7 @@ func TestNoCommandDeletesAPodBeforeTheVolumeOfItsDeletedClaimIsRetained(t *testi
 }
 
 // The next claim of that name would get an empty volume.
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestARebindIsOfferedOnlyForAVolumeThatCanBeBound(t *testing.T) {
 	size := func(text string) corev1.ResourceList { return corev1.ResourceList{"storage": resource.MustParse(text)} }
 	for name, test := range map[string]struct {
@@ -208,7 +208,7 @@ func TestRestartEvictsNoPodWhoseClaimIsBeingDeleted(t *testing.T) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestNoOutputOffersADeletionThatRemovesTheMember(t *testing.T) {
 	hook := func(c *corev1.Container) {
 		c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{
@@ -236,7 +236,7 @@ func TestNoOutputOffersToRestartAMemberThatDefragments(t *testing.T) {
 	wantOutput(t, "status-busy", outputOf(t, c, "status", "etcd"))
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestAResumeNamesThePodThatItsClaimKeepsFromTheRollout(t *testing.T) {
 	paused := func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" }
 	for name, c := range map[string]struct {

@@ -15,10 +15,10 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {

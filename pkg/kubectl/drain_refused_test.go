@@ -3,7 +3,7 @@ package kubectl
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestStatusShowsARefusedDrain(t *testing.T) {

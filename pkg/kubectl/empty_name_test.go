@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 // An unset variable must not choose the only StatefulSet of the namespace.

@@ -17,12 +17,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )

@@ -16,7 +16,7 @@ import (
 )
 
 // With FallbackToLogsOnError, the message of a container's end is its log.
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestTheLogOfAMemberReachesNoAnnotation(t *testing.T) {
 	const log = "+ etcdctl --user root:hunter2 member list\nError: no key /customers/acme\n"
 	hasJustEnded := func(p *corev1.Pod) {
@@ -58,7 +58,7 @@ func TestThePlanOfAPullRequestShowsNoPassword(t *testing.T) {
 	}
 }
 
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestNoCommandPrintsThePasswordOfAURL(t *testing.T) {
 	plain := exampleWith(t)
 	urls := regexp.MustCompile(`https?://`).FindAllStringIndex(plain, -1)
@@ -99,7 +99,7 @@ func TestALoginMakesAnotherPeerURL(t *testing.T) {
 	}
 }
 
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestThePasswordOfAListedPeerURLIsNeitherStoredNorPrinted(t *testing.T) {
 	c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate), oldRevision)...)
 	for i := range c.members {

@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
 func revision(name string, number int64, changes ...func(*appsv1.StatefulSet)) *appsv1.ControllerRevision {
@@ -169,7 +169,7 @@ func TestEachCodePhaseAndAlertIsExplained(t *testing.T) {
 	c := newTestCluster()
 	c.run(t, "explain")
 	listed := "\n" + c.out.String()
-	files, _ := filepath.Glob("../../internal/plugin/*/*.go")
+	files, _ := filepath.Glob("internal/plugin/*/*.go")
 	gates, _ := filepath.Glob("../guard/*.go")
 	word := regexp.MustCompile(`(?:Code(?::|(?:, [\w.]+)? +=) "|Phase = "|\b(?:find|warn)\("|alert: )([A-Z]\w+)`)
 	for _, file := range slices.Concat(files, gates, []string{"../roll/observed.go", "../../config/monitoring/alerts.yaml"}) {

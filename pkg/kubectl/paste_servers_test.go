@@ -29,7 +29,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // These tests are about a pod that is missing, has no node, or has not started its containers.

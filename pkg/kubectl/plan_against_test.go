@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 	"github.com/etcdroll/etcdroll/test/mistakes"
 )
 
@@ -235,7 +235,7 @@ func TestAWaiverSetsAsideOnlyWhatItNames(t *testing.T) {
 	}
 }
 
-// Case ET-45 in test/cases.
+// Case ET-45 in test/checks/cases.
 func TestPlanAndAdoptShareTheChecksForAFirstStart(t *testing.T) {
 	for key, edit := range map[string][]string{
 		"QuotaTooSmall":                    {"4294967296", "8Gi"},

@@ -12,11 +12,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/fixture"
-	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -57,7 +57,7 @@ var refusedWithoutSecrets = []string{
 	"shell-in-distroless", "readiness-exec-needs-shell", "memory-in-millibytes",
 }
 
-// Case ET-45 in test/cases.
+// Case ET-45 in test/checks/cases.
 func TestFilesAloneShowMistakesThatTheFunctionRefusesToo(t *testing.T) {
 	own, other := newAuthority(t, "own"), newAuthority(t, "other")
 	secrets := []*corev1.Secret{

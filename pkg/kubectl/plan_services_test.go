@@ -68,7 +68,7 @@ func TestPlanSeesServicesOnlyIfTheFunctionMay(t *testing.T) {
 	}
 }
 
-// Case ET-45 in test/cases.
+// Case ET-45 in test/checks/cases.
 func TestAServiceThatLosesItsPodsIsRefusedOnlyIfNoMemberKeepsItsName(t *testing.T) {
 	service := func(name, selector string) string {
 		return "apiVersion: v1\nkind: Service\nmetadata: {name: " + name + ", namespace: db}\n" +

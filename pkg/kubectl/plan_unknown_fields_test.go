@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestPlanWarnsOnceOfAnUnknownField(t *testing.T) {

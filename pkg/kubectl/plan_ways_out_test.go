@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 func TestARefusalOfFilesHasTheWayOutThatFits(t *testing.T) {

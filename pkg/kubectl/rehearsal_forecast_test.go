@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 )
 
 func TestAdoptAndDoctorSayWhatTheNamespaceWouldLeaveOfARehearsal(t *testing.T) {

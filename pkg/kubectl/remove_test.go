@@ -13,9 +13,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // patches returns the bodies of the patches that the command has sent.

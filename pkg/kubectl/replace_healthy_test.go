@@ -16,7 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -94,7 +94,7 @@ func TestAHealthyLeaderMovesToWhereTheNewTemplateWantsIt(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAGoodCopyStaysUnlessAllElseIsWell(t *testing.T) {
 	for words, fault := range map[string]func(*dataWorld){
 		"etcd-4 did not answer": func(w *dataWorld) { w.places[4].down = true },
@@ -129,7 +129,7 @@ func TestAGoodCopyStaysUnlessAllElseIsWell(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAGoodCopyStaysIfTheNewPodCouldNotStart(t *testing.T) {
 	members := &metav1.LabelSelector{}
 	for name, change := range map[string]func(*corev1.PodSpec){
@@ -167,7 +167,7 @@ func TestAGoodCopyStaysIfTheNewPodCouldNotStart(t *testing.T) {
 }
 
 // The function may have asked the members just before the removal, when all gates still passed.
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.hasRoom()

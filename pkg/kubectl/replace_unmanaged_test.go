@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func (w *dataWorld) edit(change func(*appsv1.StatefulSet)) {
@@ -76,7 +76,7 @@ func leavesAtStop(spec *corev1.PodSpec) {
 	spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: hook}}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAnUnmanagedSetMustBeLockedForAReplacement(t *testing.T) {
 	partition := func(n int32) func(*appsv1.StatefulSet) {
 		return func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate.Partition = &n }
@@ -97,7 +97,7 @@ func TestAnUnmanagedSetMustBeLockedForAReplacement(t *testing.T) {
 	})
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAReplacementLeavesAnUnmanagedSetAsItWas(t *testing.T) {
 	for changes := range 8 {
 		inWorld(t, 3, []int{1}, func(w *dataWorld) {
@@ -146,7 +146,7 @@ func TestAKilledReplacementRemembersTheEarlierTemplate(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestReplaceMemberLeavesAnOperatorsSetAlone(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.edit(func(set *appsv1.StatefulSet) {

@@ -13,9 +13,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/restart"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/restart"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // Values for runRestart.

@@ -1,4 +1,4 @@
-// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each of its commands has a package in internal/plugin.
+// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each of its commands has a package in pkg/kubectl/internal/plugin.
 package kubectl
 
 import (
@@ -15,21 +15,21 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/klog/v2"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/adopt"
-	"github.com/etcdroll/etcdroll/internal/plugin/approve"
-	"github.com/etcdroll/etcdroll/internal/plugin/disarm"
-	"github.com/etcdroll/etcdroll/internal/plugin/doctor"
-	"github.com/etcdroll/etcdroll/internal/plugin/explain"
-	"github.com/etcdroll/etcdroll/internal/plugin/history"
-	"github.com/etcdroll/etcdroll/internal/plugin/pause"
-	"github.com/etcdroll/etcdroll/internal/plugin/plan"
-	"github.com/etcdroll/etcdroll/internal/plugin/remove"
-	"github.com/etcdroll/etcdroll/internal/plugin/replace"
-	"github.com/etcdroll/etcdroll/internal/plugin/restart"
-	"github.com/etcdroll/etcdroll/internal/plugin/resume"
-	"github.com/etcdroll/etcdroll/internal/plugin/status"
-	"github.com/etcdroll/etcdroll/internal/plugin/wait"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/adopt"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/approve"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/disarm"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/doctor"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/explain"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/history"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/pause"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/plan"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/remove"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/replace"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/restart"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/resume"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/status"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/command/wait"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 // Main runs the command line and returns the exit code.

@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
 
 var lockPolicy = metav1.ObjectMeta{Name: "etcdroll-lock-db", Labels: map[string]string{"app.kubernetes.io/part-of": "etcdroll"}}
@@ -85,7 +85,9 @@ func TestOnlyABoundPolicyThatCoversTheNamespaceProtectsTheLock(t *testing.T) {
 		for command, cluster := range map[string]*testCluster{"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet()), "doctor": doctorCluster(nil)} {
 			cluster.add(t, c.policies...)
 			_, findings := findingsOf(t, cluster, strings.Fields(command)...)
-			namesTheLock := func(f check.Finding) bool { return f.Code == "ProtectionsOff" && strings.Contains(f.What, "lockPolicy (") }
+			namesTheLock := func(f check.Finding) bool {
+				return f.Code == "ProtectionsOff" && strings.Contains(f.What, "lockPolicy (")
+			}
 			if slices.ContainsFunc(findings, namesTheLock) == c.isOn {
 				t.Errorf("%s with %s: %+v", command, name, findings)
 			}

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func clusterWithGroups() *testCluster {
@@ -92,7 +92,7 @@ func TestASelectionPausesEachSetAndResumesOnlyPauses(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestASelectionOfOneSetEndsNoHalt(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markHalted))
 	if code, text := c.run(t, "resume", "--all"); code != 1 || c.setsWith(t, keys.AnnotationResume) != "" {

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/selfsigned"
+	"github.com/etcdroll/etcdroll/test/lib/selfsigned"
 )
 
 func (c *testCluster) wantInStatus(t *testing.T, name, wanted, unwanted string) {

@@ -18,10 +18,10 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestStatusShowsTheMembers(t *testing.T) {

@@ -107,7 +107,7 @@ func TestARecordedCommandShowsOnlyWhileTheMembersCallForIt(t *testing.T) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestAReplacementEndsWithNoUnlockOntoARefusedTemplate(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.edit(neverAdopted)
@@ -191,7 +191,7 @@ func TestALostMemberGetsTheTemplateThatCanStart(t *testing.T) {
 	})
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestStatusAdvisesNoReplacementWhosePodCannotStart(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.hasTwoTemplates(needsConfigMap("extra-aaa"), needsConfigMap("extra-bbb"))

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // example finds an output in a document, and the name of its golden file.

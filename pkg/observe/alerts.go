@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/certificates"
+	"github.com/etcdroll/etcdroll/pkg/observe/credentials"
 )
 
 // A TLS alert has two or three words, and does not say which certificate of the chain it is about. This file repeats the

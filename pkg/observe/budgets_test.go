@@ -30,7 +30,7 @@ func budgetFrom(t *testing.T, name, spec, status string) policyv1.PodDisruptionB
 	return pdb
 }
 
-// Case SS-27 in test/cases.
+// Case SS-27 in test/checks/cases.
 func TestOnlyTheSpecOfABudgetHoldsARollout(t *testing.T) {
 	const onlyEtcd0 = "selector: {matchLabels: {statefulset.kubernetes.io/pod-name: etcd-0}}, "
 	for _, c := range []struct {
@@ -98,7 +98,7 @@ func TestAllBudgetsOfThePodsCountInAnyOrder(t *testing.T) {
 }
 
 // The cases are the branches of EvictionREST.Create, in Kubernetes' pkg/registry/core/pod/storage/eviction.go.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABudgetRefusesOnlyTheEvictionsThatKubernetesWouldRefuse(t *testing.T) {
 	one := func(spec, status string) []policyv1.PodDisruptionBudget {
 		return []policyv1.PodDisruptionBudget{budgetFrom(t, "a", "maxUnavailable: 1, "+spec, status)}

@@ -30,7 +30,7 @@ func (c withDeletedClaims) Claim(ctx context.Context, namespace, name string) (*
 	return claim, err
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestTheClaimsAreReadOnlyBeforeADeletion(t *testing.T) {
 	evict := roll.Intent{Kind: roll.Evict, PodUID: "uid-etcd-2", Request: "1"}
 	for name, c := range map[string]struct {

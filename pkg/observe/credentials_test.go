@@ -9,14 +9,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/golden"
-	"github.com/etcdroll/etcdroll/test/selfsigned"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
+	"github.com/etcdroll/etcdroll/test/lib/selfsigned"
 )
 
 // newTLSCluster returns a healthy cluster whose members use TLS. Its StatefulSet has a new template.
@@ -34,7 +34,7 @@ func newTLSCluster(t *testing.T) *fakeCluster {
 
 // Kubernetes gives a pod no DNS name before it is Ready, so etcdroll connects to its IP address. The
 // certificate has the DNS name, and etcdroll still checks that.
-// Cases ET-35 and ET-36 in test/cases.
+// Cases ET-35 and ET-36 in test/checks/cases.
 func TestMembersAreContactedByIPAndVerifiedByName(t *testing.T) {
 	cluster := newTLSCluster(t)
 	cluster.Pods["etcd-1"].Status.PodIP = "fd00::7"
@@ -52,7 +52,7 @@ func TestMembersAreContactedByIPAndVerifiedByName(t *testing.T) {
 	}
 }
 
-// Case ET-34 in test/cases.
+// Case ET-34 in test/checks/cases.
 func TestARenewedCertificateIsUsedForTheNextEvent(t *testing.T) {
 	cluster := newTLSCluster(t)
 	observer := newObserver(cluster)

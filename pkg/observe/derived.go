@@ -5,8 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/observe/credentials"
 )
 
 // Certificates describes the certificates that the function uses to connect to the

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // eventsTimeout is short, because the halt that waits for the Events also locks the StatefulSet.

@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestOfAFailedHookOnlyItsEndIsStored(t *testing.T) {
 	end := &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled", Message: "copying /customers/acme\n"}
 	pod := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Terminated: end}}}}}

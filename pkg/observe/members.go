@@ -12,13 +12,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
+	"github.com/etcdroll/etcdroll/pkg/observe/credentials"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

@@ -13,11 +13,11 @@ import (
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // decide makes an observation of the fake cluster, and the decision for it.
@@ -109,7 +109,7 @@ func TestNowIsTheTimeOfTheAPIServerPlusTheTimeThatPassed(t *testing.T) {
 }
 
 // If etcdroll has no right to list the PodDisruptionBudgets, it ignores them.
-// Case SS-27 in test/cases.
+// Case SS-27 in test/checks/cases.
 func TestBudgetThatAllowsNothingHoldsTheStep(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.PodDisruptionBudgets = []policyv1.PodDisruptionBudget{{ObjectMeta: metav1.ObjectMeta{Name: "etcd"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}}}}

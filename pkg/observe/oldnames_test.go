@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/selfsigned"
+	"github.com/etcdroll/etcdroll/test/lib/selfsigned"
 )
 
 func TestARefusedCertificateIsExplainedByTheCAInTheSecret(t *testing.T) {

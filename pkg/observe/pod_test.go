@@ -12,7 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
-// Case SS-49 in test/cases.
+// Case SS-49 in test/checks/cases.
 func TestTheTroubleOfASidecarIsNotThatOfTheMember(t *testing.T) {
 	waits := func(reason string) corev1.ContainerState {
 		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/observe/credentials"
 )
 
 // route says how to talk to one member.

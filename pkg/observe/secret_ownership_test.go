@@ -19,14 +19,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // loginRecorder is a fake etcd member that records every login and then refuses it.
@@ -160,7 +160,7 @@ func (recorder *loginRecorder) expectNoLogin(t *testing.T, name string, cluster 
 
 // Otherwise a person who may only edit the ConfigMap could make etcdroll send the password of another application to a
 // member.
-// Case ET-40 in test/cases.
+// Case ET-40 in test/checks/cases.
 func TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo(t *testing.T) {
 	recorder := startLoginRecorder(t)
 	reference := corev1.LocalObjectReference{Name: "etcd-auth"}
@@ -210,7 +210,7 @@ func TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo(t *testing.T) {
 }
 
 // Otherwise a person who may edit config.yaml could send the password to another program in the pod.
-// Case ET-40 in test/cases.
+// Case ET-40 in test/checks/cases.
 func TestCredentialsGoOnlyToPortsOfTheEtcdContainer(t *testing.T) {
 	recorder := startLoginRecorder(t)
 	withPort := fmt.Sprintf("clientPort: %d\nauth: {secretName: etcd-auth}\n", recorder.port)
@@ -233,7 +233,7 @@ func TestCredentialsGoOnlyToPortsOfTheEtcdContainer(t *testing.T) {
 }
 
 // Otherwise a person who may only edit a ConfigMap could make etcdroll send the password in clear text.
-// Case ET-40 in test/cases.
+// Case ET-40 in test/checks/cases.
 func TestAPasswordNeedsTLSUnlessTheTemplateShowsPlainHTTP(t *testing.T) {
 	recorder := startLoginRecorder(t)
 	for name, url := range map[string]string{"http": "http://$(POD_IP):%d", "http and https": "https://$(POD_IP):1,http://$(POD_IP):%d"} {
@@ -263,7 +263,7 @@ func TestAPasswordNeedsTLSUnlessTheTemplateShowsPlainHTTP(t *testing.T) {
 }
 
 // The IP address of such a pod may already belong to another pod, which would receive the password.
-// Case ET-41 in test/cases.
+// Case ET-41 in test/checks/cases.
 func TestAPodThatHasEndedIsNeverContacted(t *testing.T) {
 	recorder := startLoginRecorder(t)
 	// The time in DeletionTimestamp is the end of the grace period. The clock of the fake cluster says noon.
@@ -297,7 +297,7 @@ func TestAPodThatHasEndedIsNeverContacted(t *testing.T) {
 }
 
 // The message still helps to find the user, because it names the Secret.
-// Case ET-42 in test/cases.
+// Case ET-42 in test/checks/cases.
 func TestUserNameAndPasswordAreInNoMessageAndNoLog(t *testing.T) {
 	cluster, log := newPasswordCluster(startLoginRecorder(t)), bytes.Buffer{}
 	o := newObserver(cluster)

@@ -13,7 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestMissingFieldsOfAStatefulSetHaveTheDefaultsOfKubernetes(t *testing.T) {
@@ -41,7 +41,7 @@ func TestUnknownStrategyAndPolicyStayUnknown(t *testing.T) {
 }
 
 // An invalid value gives 0. etcdroll then replaces no pod.
-// Case SS-10 in test/cases.
+// Case SS-10 in test/checks/cases.
 func TestMaxUnavailableResolvesAsTheControllerDoes(t *testing.T) {
 	for _, c := range []struct {
 		value    *intstr.IntOrString
@@ -66,7 +66,7 @@ func TestMaxUnavailableResolvesAsTheControllerDoes(t *testing.T) {
 }
 
 // They also count pods that are being deleted. So etcdroll looks at the pods themselves.
-// Case SS-36 in test/cases.
+// Case SS-36 in test/checks/cases.
 func TestCountersOfReadyAndUpdatedPodsAreIgnored(t *testing.T) {
 	full, bare := etcdSet(3), etcdSet(3)
 	full.Status.ReadyReplicas, full.Status.UpdatedReplicas, full.Status.CurrentReplicas, full.Status.AvailableReplicas = 3, 3, 3, 3
@@ -82,7 +82,7 @@ func TestAnEmptyStatusIsNotCurrent(t *testing.T) {
 	}
 }
 
-// Case SS-23 in test/cases.
+// Case SS-23 in test/checks/cases.
 func TestTerminatingPodIsNotUsableThoughStillReady(t *testing.T) {
 	pod := etcdPod("etcd-1", fixture.OldRevision)
 	if !Pod(pod, fixture.SetUID).Usable() {
@@ -96,7 +96,7 @@ func TestTerminatingPodIsNotUsableThoughStillReady(t *testing.T) {
 }
 
 // Here, a webhook has changed the image, so the pod differs from its template.
-// Case SS-31 in test/cases.
+// Case SS-31 in test/checks/cases.
 func TestRevisionComesFromTheLabelAndNeverFromTheImage(t *testing.T) {
 	pod := etcdPod("etcd-1", fixture.NewRevision)
 	pod.Spec.Containers[0].Image = "mirror.example/etcd@sha256:0123"
@@ -149,7 +149,7 @@ func TestAPodIsUpSinceTheLastStartOfItsContainer(t *testing.T) {
 
 // A pod is in trouble if waiting does not help. After the first exit and after an eviction, it is not, because
 // Kubernetes starts it again, which often helps.
-// Case SS-25 in test/cases.
+// Case SS-25 in test/checks/cases.
 func TestTroubleOfAPodHasTheMessageOfKubernetes(t *testing.T) {
 	waiting := func(reason, message string) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {

@@ -40,7 +40,7 @@ func triggerRests(o Observed) bool {
 	return Next(seenByTrigger(o)).NothingToDo()
 }
 
-// Case SS-40 in test/cases.
+// Case SS-40 in test/checks/cases.
 func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
 	for reason, c := range everyWait {
 		start := arrived(c.begins, conflict(snapshot.CodeFlagsInvalid))
@@ -141,7 +141,7 @@ func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
 	}
 }
 
-// Case SS-40 in test/cases.
+// Case SS-40 in test/checks/cases.
 func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 	o := with(onePodReplaced(), later(time.Hour), windowClosed, conflict(snapshot.CodeQuotaTooSmall))
 	o.OverrideDigest = "none"
@@ -157,7 +157,7 @@ func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 	}
 }
 
-// Case SS-40 in test/cases.
+// Case SS-40 in test/checks/cases.
 func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
 	start := arrived(windowClosed, rehearse, hookBefore)
 	o := jobSeen(start)

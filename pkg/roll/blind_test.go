@@ -57,7 +57,7 @@ func withProbes(o *Observed) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 	waitingTemplate := afterStep(with(outdated(3), windowClosed, underOnDelete))
 	for name, o := range map[string]Observed{
@@ -104,7 +104,7 @@ func refusedByTheMembers(changes ...func(*Observed)) Observed {
 	return afterStep(o, func(o *Observed) { o.Successors = nil })
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 	// Each of the function's own checks rewrites the status.
 	blindForAWhile := func(o Observed) Observed { o, _ = watched(with(o, blind), time.Minute); return o }
@@ -148,7 +148,7 @@ func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestARestartNeverGoesOnBlindly(t *testing.T) {
 	o, _, _ := drained(with(converged(3), blind), 0, time.Minute)
 	if d := Next(with(o, func(o *Observed) { o.Intent.CanWait = true })); d.Disruption() != InterruptsNothing {
@@ -157,7 +157,7 @@ func TestARestartNeverGoesOnBlindly(t *testing.T) {
 }
 
 // Without a readiness probe, the new pod is Ready at once.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 	noWaits := func(o *Observed) {
 		o.Limits.Cooldown, o.Limits.DNSCache, o.Limits.Reconnect = 0, time.Second, time.Second
@@ -185,7 +185,7 @@ func TestAnyAnswerOfAMemberEndsTheBlindness(t *testing.T) {
 }
 
 // One deployment brings a new template and a NetworkPolicy. etcd is healthy throughout.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 	second := afterStep(afterStep(with(onePodReplaced(), later(2*time.Minute)), updated(1)))
 	for name, seen := range map[string]Observed{"the first step": onePodReplaced(), "the second step": second} {
@@ -211,7 +211,7 @@ func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 }
 
 // The template selects a new pool, and the old one is drained. Plain Kubernetes would create each pod in the new pool.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindDrainStrandsNoMember(t *testing.T) {
 	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(rollout.ConfigProblem{})} {
 		unseen := func(o *Observed) { o.Members = make([]snapshot.Member, 3); cause(o) }
@@ -242,7 +242,7 @@ func TestABlindDrainStrandsNoMember(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionGivesAPodWithoutANodeNoDoubtfulTemplate(t *testing.T) {
 	conflicts := func(o *Observed) { o.Template.Data = snapshot.Ephemeral }
 	for name, change := range map[string]func(*Observed){"a new minor version": imagesChangeMinor, "a gate refuses it": conflicts} {
@@ -265,7 +265,7 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestABlindFunctionOffersToDeleteNoReadyPod(t *testing.T) {
 	for name, o := range map[string]Observed{
 		"one pod has a template that was given up": with(onePodReplaced(), later(time.Minute), newTemplate("etcd-next")),
@@ -311,7 +311,7 @@ func TestARolloutThatStopsRecordsThatTheFunctionIsBlind(t *testing.T) {
 }
 
 // Kubernetes shows nothing of a member that hangs in a Ready pod, and the halt does not say which member it is.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindDrainWaitsForAHaltAboutAnUnhealthyMember(t *testing.T) {
 	halted, _ := watched(with(onePodReplaced(), func(o *Observed) { o.Members[0].Read = snapshot.No }), 10*time.Minute)
 	if !halted.Halted() || halted.Status.Reason != rollout.ReasonNotHealthy {

@@ -7,14 +7,14 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 const promoteCommand = `kubectl -n db patch statefulset etcd --subresource=status --type=merge -p '{"status":{"currentRevision":"etcd-new"}}'`
 
 // Kubernetes does not replace a broken pod under OrderedReady. With the feature gate MaxUnavailableStatefulSet,
 // it does not under Parallel either. So etcdroll always deletes the pod itself.
-// Case SS-09 in test/cases.
+// Case SS-09 in test/checks/cases.
 func TestABrokenPodIsReplacedUnderOrderedReadyAndParallel(t *testing.T) {
 	for _, policy := range []snapshot.Management{snapshot.OrderedReady, snapshot.Parallel} {
 		o := with(outdated(3), down(2))
@@ -29,7 +29,7 @@ func TestABrokenPodIsReplacedUnderOrderedReadyAndParallel(t *testing.T) {
 // The rollout has halted because etcdroll may not delete the broken pod. A person has deleted it, and
 // the new pod is healthy. No event comes when it has been Ready long enough, so Next must ask to be
 // called again.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestAHaltedRolloutThatWasRepairedIsFinishedAfterTheCooldown(t *testing.T) {
 	o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
 	o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltedRevision: newRev, HaltID: "h", Reason: rollout.ReasonDeleteNeeded}
@@ -45,7 +45,7 @@ func TestAHaltedRolloutThatWasRepairedIsFinishedAfterTheCooldown(t *testing.T) {
 // A pod that crash-loops on the new revision halts the rollout. Another template clears
 // the halt, and the pod is replaced. It does not matter whether that template is new or
 // the old one again.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestABrokenPodIsReplacedOnceTheTemplateIsRepaired(t *testing.T) {
 	o := newPodNotReady()
 	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.CrashLoop, "exit code 2"
@@ -63,7 +63,7 @@ func TestABrokenPodIsReplacedOnceTheTemplateIsRepaired(t *testing.T) {
 
 // With one replica there is no quorum without the broken pod, so etcdroll does not delete
 // the pod. The message has the command for the user, unless the delete would not help.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestTheMessageHasTheDeleteCommandForASingleBrokenPod(t *testing.T) {
 	const command = "kubectl -n db delete pod etcd-0"
 	decide := func(strategy snapshot.Strategy, podRevision, currentRevision string) Decision { // the only pod crash-loops
@@ -90,7 +90,7 @@ func TestTheMessageHasTheDeleteCommandForASingleBrokenPod(t *testing.T) {
 
 // Pod 4 was replaced and is then evicted while the StatefulSet is locked. Kubernetes
 // creates it on the old revision, so it must be replaced again.
-// Case SS-06 in test/cases.
+// Case SS-06 in test/checks/cases.
 func TestAnUpdatedPodThatIsCreatedOnTheOldRevisionIsReplacedAgain(t *testing.T) {
 	o := outdated(5)
 	for i := 4; i > 2; i-- {

@@ -16,7 +16,7 @@ func receivesSnapshot(i int) func(*Observed) {
 	return func(o *Observed) { timesOut(i)(o); o.Pods[i].Ready, o.Members[i].ReceivesSnapshot = false, true }
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestABusyMemberIsNeitherRepairedNorOfferedNorACauseToHalt(t *testing.T) {
 	between, inStep := with(outdated(3), parallel, maySetRevision), with(onePodReplaced(), maySetRevision)
 	for name, c := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 // Member 1 leads, and its pod is replaced next. So etcdroll moves the leadership to member 2,
 // which runs the new revision, or to member 0, which is outdated and would have to hand over
 // again. Earlier moves to them have failed.
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestTheNextCandidateIsTriedAfterTwoFailedMoves(t *testing.T) {
 	decide := func(failuresOf2, failuresOf0, moveTries int) Decision {
 		o := with(outdated(3), ledBy(1), updated(2), later(time.Hour))

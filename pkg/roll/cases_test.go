@@ -9,12 +9,12 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // Pod 0 already runs the new revision although the pods above it do not. Only the others
 // are replaced.
-// Case SS-08 in test/cases.
+// Case SS-08 in test/checks/cases.
 func TestAPodThatIsAlreadyUpdatedIsNotReplaced(t *testing.T) {
 	o := with(outdated(3), ledBy(1), updated(0))
 	var replaced []int
@@ -37,7 +37,7 @@ func TestAPodThatIsAlreadyUpdatedIsNotReplaced(t *testing.T) {
 // Pod 2 has been replaced. During the cool-down, the member of pod 1 fails. For HealthTimeout,
 // etcdroll only waits. A problem that is seen after that halts the rollout if it lasts for ten
 // more seconds.
-// Case ET-29 in test/cases.
+// Case ET-29 in test/checks/cases.
 func TestAnotherMemberThatStaysDownHaltsTheRollout(t *testing.T) {
 	o := with(onePodReplaced(), silent(1))
 	if d := Next(with(o, later(20*time.Second))); d.Outcome != Waiting {
@@ -67,7 +67,7 @@ func TestOneLostAnswerAfterHealthTimeoutDoesNotHalt(t *testing.T) {
 // etcdroll has lowered the partition to replace pod 2. If member 2 becomes the leader now,
 // etcdroll must lock the StatefulSet. The election also makes the gate NoRecentElection fail.
 // But a user can override this gate, so the lock must not depend on it.
-// Case ET-21 in test/cases.
+// Case ET-21 in test/checks/cases.
 func TestAPodThatBecomesTheLeaderLocksDespiteAnOverride(t *testing.T) {
 	o := outdated(3)
 	o.Overrides = []snapshot.Override{{Gate: guard.NoRecentElection, Revision: newRev, Until: noon.Add(time.Hour), Reason: "a shaky network"}}
@@ -83,7 +83,7 @@ func TestAPodThatBecomesTheLeaderLocksDespiteAnOverride(t *testing.T) {
 
 // etcdroll records the latest templates, to halt if there are too many within an hour. A tool may
 // go on to rewrite the template after that, and the record must not grow each time.
-// Case SS-30 in test/cases.
+// Case SS-30 in test/checks/cases.
 func TestTheRecordDoesNotGrowWithEveryTemplate(t *testing.T) {
 	o := outdated(3)
 	limit := o.Limits.RevisionsPerHour + 1
@@ -99,7 +99,7 @@ func TestTheRecordDoesNotGrowWithEveryTemplate(t *testing.T) {
 	}
 }
 
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestAnAlarmAfterHealthTimeoutHaltsAtOnce(t *testing.T) {
 	o := with(onePodReplaced(), later(pastHealthTimeout), outOfSpace, databasesFull)
 	if d := Next(o); d.Outcome != Halted || !strings.Contains(d.Message, "NOSPACE") {
@@ -107,7 +107,7 @@ func TestAnAlarmAfterHealthTimeoutHaltsAtOnce(t *testing.T) {
 	}
 }
 
-// Case ET-14 in test/cases.
+// Case ET-14 in test/checks/cases.
 func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 	blocked := Next(with(outdated(3), outOfSpace, databasesFull))
 	if blocked.Outcome != Blocked || !golden.Matches(t, "", blocked.Message) { // 101 in hex
@@ -120,7 +120,7 @@ func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 
 // Member 2 leads, and its pod is replaced next. So the leadership moves to member 0 first. Then
 // clients get five seconds to reconnect.
-// Case ET-38 in test/cases.
+// Case ET-38 in test/checks/cases.
 func TestNoPodIsReplacedRightAfterALeaderMove(t *testing.T) {
 	o := afterStep(with(outdated(3), ledBy(2)), later(time.Second), elected(0))
 	left := o.Limits.MoveCooldown() - time.Second
@@ -134,7 +134,7 @@ func TestNoPodIsReplacedRightAfterALeaderMove(t *testing.T) {
 
 // During maintenance another tool moves the leader, or a member does not answer while it
 // defragments. etcdroll waits until that is over, and then goes on.
-// Case ET-39 in test/cases.
+// Case ET-39 in test/checks/cases.
 func TestMaintenanceDelaysTheNextStep(t *testing.T) {
 	moved := with(onePodReplaced(), later(time.Minute), elected(1)) // pod 1 is next
 	d := Next(moved)
@@ -154,7 +154,7 @@ func TestMaintenanceDelaysTheNextStep(t *testing.T) {
 
 // Events can arrive in the wrong order. A resume may only end a halt. Here there is none yet, so the resume must
 // neither start the next step nor be stored for later.
-// Case KN-08 in test/cases.
+// Case KN-08 in test/checks/cases.
 func TestAResumeThatArrivesBeforeItsHaltChangesNothing(t *testing.T) {
 	o := outdated(3)
 	o.Intent = Intent{Kind: Resume, HaltID: "etcd-new-7"}
@@ -165,7 +165,7 @@ func TestAResumeThatArrivesBeforeItsHaltChangesNothing(t *testing.T) {
 
 // A function dies right after its write. The next function must continue its step, and not
 // interrupt another member.
-// Cases KN-11 and KN-12 in test/cases.
+// Cases KN-11 and KN-12 in test/checks/cases.
 func TestTheNextFunctionContinuesTheStep(t *testing.T) {
 	unlocked := afterStep(outdated(3))
 	if d := Next(unlocked); d.Disruption() != InterruptsNothing {
@@ -183,7 +183,7 @@ func TestTheNextFunctionContinuesTheStep(t *testing.T) {
 
 // Another tool raises the partition again before Kubernetes has replaced the pod. etcdroll
 // tries again, and counts how often this happens.
-// Cases GO-01 and SS-05 in test/cases.
+// Cases GO-01 and SS-05 in test/checks/cases.
 func TestAChangeOfPartitionDuringAStepIsCounted(t *testing.T) {
 	o := afterStep(outdated(3), later(time.Second), partitionSet(3))
 	d := Next(o)
@@ -193,7 +193,7 @@ func TestAChangeOfPartitionDuringAStepIsCounted(t *testing.T) {
 }
 
 // Another tool lowered the partition of an idle StatefulSet.
-// Case PU-06 in test/cases.
+// Case PU-06 in test/checks/cases.
 func TestAnIdleStatefulSetFoundUnlockedIsLocked(t *testing.T) {
 	d := Next(with(converged(3), partitionSet(0)))
 	if d.Step != rollout.StepLock || d.Write.Partition != 3 {
@@ -201,7 +201,7 @@ func TestAnIdleStatefulSetFoundUnlockedIsLocked(t *testing.T) {
 	}
 }
 
-// Case SS-25 in test/cases.
+// Case SS-25 in test/checks/cases.
 func TestAnUnschedulablePodHaltsWithTheMessageOfTheScheduler(t *testing.T) {
 	o := newPodNotReady()
 	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.Unschedulable, "0/3 nodes are available: volume node affinity conflict"

@@ -35,7 +35,7 @@ func starts(i int, version string) func(*Observed) {
 
 func minorUpgrade(o *Observed) { o.Template.Version = "3.7.3" }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 	o := with(outdated(3), minorUpgrade, maySetRevision, windowClosed, hookBefore, rehearse)
 	o.Schedule.LastMember.Approval = true
@@ -68,7 +68,7 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestTheHeldLastMemberIsNotUpgradedByAHiccup(t *testing.T) {
 	held := afterStep(with(holdingLast(rollout.LastMemberHold{Approval: true}), maySetRevision, minorUpgrade, func(o *Observed) {
 		o.Members[1].Version, o.Members[2].Version = "3.7.3", "3.7.3"
@@ -119,7 +119,7 @@ func TestATemplateOnWhichTheMemberIsUnhealthyIsTakenBack(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestATemplateThatFailsAfterEachIsTakenBack(t *testing.T) {
 	o := with(beingRepaired(), hookAfterEach, recovered(0), later(time.Minute))
 	o = with(show(t, "hook", show(t, "not proven yet", o)), jobIs(JobFailed, "fsync too slow"))

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
@@ -19,7 +19,7 @@ func claimsDeleted(indexes ...int) func(*Observed) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestNoPodIsDeletedOrOfferedWhileItsClaimIsBeingDeleted(t *testing.T) {
 	start := with(outdated(3), parallel, maySetRevision)
 	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = snapshot.No, snapshot.No }
@@ -51,7 +51,7 @@ func TestADeletedClaimKeepsNoOtherPodFromItsRepair(t *testing.T) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestADrainPassesOnlyIfAQuorumKeepsItsClaims(t *testing.T) {
 	for _, c := range []struct {
 		deleted []int
@@ -67,7 +67,7 @@ func TestADrainPassesOnlyIfAQuorumKeepsItsClaims(t *testing.T) {
 
 func claimsDenied(o *Observed) { o.Claims = snapshot.Claims{Read: snapshot.No, Denied: true} }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestWithoutThePermissionForClaimsNoPodWithANodeIsDeletedOrOffered(t *testing.T) {
 	start := with(outdated(3), parallel, maySetRevision)
 	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = snapshot.No, snapshot.No }
@@ -98,7 +98,7 @@ func TestWithoutThePermissionForClaimsADrainAndItsMoveGoOn(t *testing.T) {
 	}
 }
 
-// Case SS-50 in test/cases.
+// Case SS-50 in test/checks/cases.
 func TestTheSurvivorIsNeverOfferedATemplateOnWhichTheOthersAreDown(t *testing.T) {
 	for name, trouble := range map[string]snapshot.Trouble{"they crash": snapshot.CrashLoop, "their new pool is gone": snapshot.Unschedulable} {
 		o := afterStep(with(holdingLast(rollout.LastMemberHold{Approval: true}), maySetRevision), crashing(1, 2), func(o *Observed) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -81,7 +81,7 @@ func TestARestartIsAFaultOnlyAfterItsTime(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestMembersWithAnOutdatedCAAreRestartedOneAtATime(t *testing.T) {
 	// A member serves (s), refuses clients (c), serves with an old CA for peers (p), is kept out by its peers (k),
 	// hangs (h), or terminates (t).
@@ -135,7 +135,7 @@ func TestNoRestartIsAdvisedForACAThatRefusesThePeers(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAProcedureNeedsItsEvidence(t *testing.T) {
 	lists := func(url string) func(*diagnosis.Facts) {
 		return func(f *diagnosis.Facts) {

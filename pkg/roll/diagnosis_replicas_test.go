@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/advice/deletion"
-	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )

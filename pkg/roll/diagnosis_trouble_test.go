@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -26,7 +26,7 @@ func withSilentMember() (f diagnosis.Facts) {
 	return f
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestARestartIsOfferedOnlyIfItCostsNothing(t *testing.T) {
 	const missesThird = `{"msg":"prober detected unhealthy status","remote-peer-id":"3"}`
 	for name, test := range map[string]struct {

@@ -49,7 +49,7 @@ func servesUnready(indexes ...int) func(*Observed) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestWhatCostsNeitherAVoteNorDataHoldsARestartAndNoDrain(t *testing.T) {
 	inParallel := func(o *Observed) { o.Set.Management = snapshot.Parallel }
 	cooledDown := with(onePodReplaced(), later(time.Minute))
@@ -78,7 +78,7 @@ func TestWhatCostsNeitherAVoteNorDataHoldsARestartAndNoDrain(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 	corrupt := func(o *Observed) {
 		o.Alarms = append(o.Alarms, snapshot.Alarm{Member: 100, Kind: snapshot.AlarmCorrupt, Text: "CORRUPT"})
@@ -111,7 +111,7 @@ func TestADrainWaitsForTheFirstProbeOfAnotherPod(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
 	held := func(hold rollout.LastMemberHold) Observed {
 		return afterStep(with(outdated(3), updated(1, 2), underOnDelete, ledBy(2), func(o *Observed) { o.Schedule.LastMember = hold }), lostSettings)
@@ -132,7 +132,7 @@ func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
 }
 
 // etcdroll's user of etcd may lack the permission to move the leadership, for example.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestALeaderMoveThatFailsHoldsADrainOnlyIfNobodyCouldLead(t *testing.T) {
 	if _, d, waited := drained(converged(3), 0, 5*time.Second); d.Step != rollout.StepEvict || waited < 10*time.Second || waited > 30*time.Second {
 		t.Errorf("after %s: %s", waited, d)
@@ -173,7 +173,7 @@ func heldInFirstStep(t *testing.T, request func(int) func(*Observed), pods ...in
 	return o
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestADrainThatAStepHasHeldGoesBeforeTheNextMember(t *testing.T) {
 	// The tool was last refused just before the cool-down ended, and pauses for a minute.
 	o, stepped := watched(heldInFirstStep(t, evict, 0), 100*time.Second)
@@ -231,7 +231,7 @@ func TestARolloutWaitsForNoDrainThatItWouldNotHelp(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
 	getsTemplate := with(outdated(5), underOnDelete)
 	for name, c := range map[string]struct {
@@ -260,7 +260,7 @@ func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
 }
 
 // Under OrderedReady, Kubernetes creates no pod above an unready one.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestNoEvictionHoldsTheRepairThatItsNewPodWaitsFor(t *testing.T) {
 	evicted := with(afterStep(with(outdated(5), ledBy(4), maySetRevision, evict(3))), ordinaryEvent, missing(3))
 	if o, repairs := watched(with(evicted, crashing(0)), 20*time.Second); !repairs || o.Record.Step.Index != 0 {

@@ -34,7 +34,7 @@ func settled(o Observed) (_ Observed, warnings []string) {
 	return o, warnings
 }
 
-// Case SS-34 in test/cases.
+// Case SS-34 in test/checks/cases.
 func TestDroppedAnnotationsEndNoStopInSilence(t *testing.T) {
 	pause := func(o *Observed) { o.Paused = true }
 	paused, halted := afterStep(with(outdated(3), pause)), afterStep(newPodNotReady())
@@ -107,7 +107,7 @@ func TestALateEventDoesNotRepeatAHaltThatWasResumed(t *testing.T) {
 	}
 }
 
-// Case SS-34 in test/cases.
+// Case SS-34 in test/checks/cases.
 func TestAHookThatMayBeOwedRunsAgain(t *testing.T) {
 	halfDone := afterStep(with(onePodReplaced(), hookAfterEach, later(time.Hour)))
 	lastPod := with(afterStep(with(outdated(3), hookAfterEach)), updated(0, 1, 2), partitionSet(3), newRevisionIsCurrent)

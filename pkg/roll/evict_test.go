@@ -8,7 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // evict asks for the eviction of pod i.
@@ -358,7 +358,7 @@ func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 }
 
 // A member reports a new term only after it has applied the first entry of that term.
-// Case ET-20 in test/cases.
+// Case ET-20 in test/checks/cases.
 func TestALaggingMemberHidesNoElectionFromItsRestart(t *testing.T) {
 	lags := func(o *Observed) { o.Members[1].Term-- }
 	watched := outdated(3)

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 

@@ -16,7 +16,7 @@ func haltedBy(trouble snapshot.Trouble) Observed {
 
 func autoResume(o *Observed) { o.Limits.AutoResume = true }
 
-// Case SS-35 in test/cases.
+// Case SS-35 in test/checks/cases.
 func TestAHaltSaysWhenItsCauseIsGone(t *testing.T) {
 	halted := haltedBy(snapshot.Unschedulable)
 	o := afterStep(with(halted, recovered(2), later(time.Hour)))
@@ -42,7 +42,7 @@ func TestAHaltIsWatchedWhileOnlyAMemberIsUnhealthy(t *testing.T) {
 	}
 }
 
-// Case SS-35 in test/cases.
+// Case SS-35 in test/checks/cases.
 func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
 	for trouble, passes := range map[snapshot.Trouble]bool{
 		snapshot.Unschedulable: true, snapshot.ImageTrouble: true, snapshot.NoTrouble: true, snapshot.CrashLoop: false, snapshot.ConfigTrouble: false,
@@ -57,7 +57,7 @@ func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
 	}
 }
 
-// Case SS-35 in test/cases.
+// Case SS-35 in test/checks/cases.
 func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
 	o := with(haltedBy(snapshot.ImageTrouble), recovered(2), autoResume, later(time.Hour))
 	o.Pods[2].Revision = oldRev

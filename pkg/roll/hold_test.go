@@ -19,7 +19,7 @@ func triggerSays(hold rollout.Hold) func(*Observed) {
 func continued(o *Observed) { o.Intent = Intent{Kind: Continue, Seq: o.Record.Seq} }
 func hinted(o *Observed)    { o.Intent = Intent{Kind: Hint} }
 
-// Case SS-29 in test/cases.
+// Case SS-29 in test/checks/cases.
 func TestAHoldBindsEveryEventUntilTheTriggerLiftsIt(t *testing.T) {
 	for reason, hold := range map[rollout.Reason]rollout.Hold{
 		rollout.ReasonWaitingForWave: {WaitsFor: "staging/etcd"},

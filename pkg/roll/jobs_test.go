@@ -43,7 +43,7 @@ func jobEnded(o Observed, result JobState) Observed {
 	return afterStep(afterStep(with(announced(o), jobIs(result, "")), jobIs(JobAbsent, "")))
 }
 
-// Cases SS-42, SS-43 and SS-44 in test/cases.
+// Cases SS-42, SS-43 and SS-44 in test/checks/cases.
 func TestJobsDecideForEachState(t *testing.T) {
 	start := with(outdated(3), rehearse)
 	rehearsing, rehearsed := jobSeen(start), jobEnded(start, JobPassed)
@@ -145,7 +145,7 @@ func TestNewWordsAboutAJobAreWrittenButNotAtOnce(t *testing.T) {
 	}
 }
 
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestTheNameOfAJobIsShortAndNotThatOfAnEarlierOne(t *testing.T) {
 	o := with(outdated(3), rehearse, func(o *Observed) { o.Set.Name = strings.Repeat("a.", 30) + "a" })
 	first, afterTheRecordWasRemoved := admitted(o).Effect.Job, admitted(with(o, later(time.Minute))).Effect.Job

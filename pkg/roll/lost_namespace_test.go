@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 func TestAWaitForANamespaceSaysWhichOneToRestoreOrRemove(t *testing.T) {

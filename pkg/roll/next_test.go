@@ -8,11 +8,11 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // Each line has one state of the cluster and the decision for it. The name says both. id is
-// the number of the case in test/cases.
+// the number of the case in test/checks/cases.
 //
 // A StatefulSet is locked while its partition lets Kubernetes replace no pod by itself. outdated(3)
 // is a healthy cluster with a new template that no pod runs yet.
@@ -149,7 +149,7 @@ func TestWaitingEndsRightAfterAFullSecond(t *testing.T) {
 
 // Every write raises the sequence number by one. Events with an older number are then
 // ignored.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestEveryWriteRaisesTheSequence(t *testing.T) {
 	for _, o := range []Observed{outdated(3), with(outdated(3), ledBy(2)), with(outdated(3), down(1)), with(converged(3), partitionSet(0))} {
 		d := Next(o)
@@ -180,7 +180,7 @@ func TestBlockedWritesOnlyWhenOtherGatesFail(t *testing.T) {
 }
 
 // The new pod does not start, so the rollout halts.
-// Cases SS-01 and KN-15 in test/cases.
+// Cases SS-01 and KN-15 in test/checks/cases.
 func TestHaltIsClearedByItsIDOrByAnotherTemplate(t *testing.T) {
 	o := newPodNotReady()
 	o.Pods[2].Trouble, o.Pods[2].Detail = snapshot.CrashLoop, "exit code 2"
@@ -216,7 +216,7 @@ func TestHaltIsClearedByItsIDOrByAnotherTemplate(t *testing.T) {
 	}
 }
 
-// Case SS-05 in test/cases.
+// Case SS-05 in test/checks/cases.
 func TestAToolThatKeepsRaisingPartitionHaltsTheRollout(t *testing.T) {
 	o := outdated(3)
 	o.OtherManagers = []string{"argocd-controller"}
@@ -239,7 +239,7 @@ func TestAToolThatKeepsRaisingPartitionHaltsTheRollout(t *testing.T) {
 // A tool may wait until the rollout has finished, and then apply a manifest with its own partition.
 // This must cause no conflict. So the write that reports the end must also remove etcdroll from the
 // owners of the field partition.
-// Case PU-07 in test/cases.
+// Case PU-07 in test/checks/cases.
 func TestAFinishedRolloutGivesUpThePartitionField(t *testing.T) {
 	for _, owns := range []bool{true, false} {
 		o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
@@ -256,7 +256,7 @@ func TestAFinishedRolloutGivesUpThePartitionField(t *testing.T) {
 
 // The template was changed and changed back. Kubernetes has created pod 2 from the
 // template in between, so a new rollout to the same revision begins.
-// Case SS-15 in test/cases.
+// Case SS-15 in test/checks/cases.
 func TestAnOutdatedPodStartsANewRolloutToTheSameRevision(t *testing.T) {
 	o := converged(3)
 	o.Pods[2].Revision = "etcd-b"
@@ -268,7 +268,7 @@ func TestAnOutdatedPodStartsANewRolloutToTheSameRevision(t *testing.T) {
 
 // Member 2 leads, and no move succeeds. etcdroll tries to make member 0 and member 1 the
 // leader in turns, three times each. Then it halts.
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestAfterFailedMovesTheOtherCandidateIsTried(t *testing.T) {
 	o := with(outdated(3), ledBy(2))
 	var asked []snapshot.ID
@@ -323,7 +323,7 @@ func TestALeaderMoveIsNotFinishedBeforeTheTermChanges(t *testing.T) {
 
 // Each election raises the raft term by one. Terms that the leader moves of etcdroll do
 // not explain are unplanned elections.
-// Case ET-20 in test/cases.
+// Case ET-20 in test/checks/cases.
 func TestLeaderMovesAreNotCountedAsUnplannedElections(t *testing.T) {
 	moving := afterStep(with(outdated(3), ledBy(2)), later(pastMoveCooldown)) // etcdroll asks member 2 to hand over to member 0
 	d := Next(with(moving, elected(0)))
@@ -346,7 +346,7 @@ func TestLeaderMovesAreNotCountedAsUnplannedElections(t *testing.T) {
 }
 
 // The new pod is Ready, but its member has applied only 200 of 1000 entries.
-// Case ET-19 in test/cases.
+// Case ET-19 in test/checks/cases.
 func TestAMemberThatCatchesUpGetsMoreTime(t *testing.T) {
 	o := with(onePodReplaced(), later(pastHealthTimeout), applied(2, 200))
 	note := Next(o)
@@ -364,7 +364,7 @@ func TestAMemberThatCatchesUpGetsMoreTime(t *testing.T) {
 
 // Another tool lowers the partition of a halted or converged StatefulSet. etcdroll locks
 // it again and keeps its status.
-// Case SS-17 in test/cases.
+// Case SS-17 in test/checks/cases.
 func TestLockingKeepsTheStatus(t *testing.T) {
 	halted := outdated(3)
 	halted.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: rollout.ReasonPodBroken}

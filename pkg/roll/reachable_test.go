@@ -9,7 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // withoutCooldown also lets the cluster's DNS say that it caches names for 5 seconds.
@@ -33,7 +33,7 @@ func overrideReachable(o *Observed) {
 	o.Overrides = []snapshot.Override{{Gate: guard.OthersReachable, Revision: newRev, Until: noon.Add(time.Hour), Reason: "no clients"}}
 }
 
-// Case ET-43 in test/cases.
+// Case ET-43 in test/checks/cases.
 func TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce(t *testing.T) {
 	o := with(onePodReplaced(), withoutCooldown)
 	d := Next(o)
@@ -81,7 +81,7 @@ func TestAnEvictionWaitsForClientsToo(t *testing.T) {
 	}
 }
 
-// Case ET-44 in test/cases.
+// Case ET-44 in test/checks/cases.
 func TestFollowersThatStayApartBlockTheRestartOfTheLeader(t *testing.T) {
 	d := Next(with(outdated(3), updated(1, 2), apart(1, 2)))
 	if d.Outcome != Blocked || !slices.Equal(d.Write.Record.BlockedBy, []string{string(guard.OthersReachable)}) {
@@ -90,7 +90,7 @@ func TestFollowersThatStayApartBlockTheRestartOfTheLeader(t *testing.T) {
 }
 
 // The override lets these cases reach the choice of the new leader.
-// Case ET-44 in test/cases.
+// Case ET-44 in test/checks/cases.
 func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
 	if d := Next(with(outdated(3), updated(1, 2), apart(1, 2), overrideReachable)); d.Reason != rollout.ReasonNoCandidate {
 		t.Errorf("three members: %s", d)
@@ -115,7 +115,7 @@ func stranded(o *Observed) {
 	o.Members[1].Term--
 }
 
-// Case ET-44 in test/cases.
+// Case ET-44 in test/checks/cases.
 func TestTheLeaderMovesBackIfAFollowerLosesTheNewOne(t *testing.T) {
 	back := Effect{Kind: MoveLeader, Index: 2, From: memberID(2), To: memberID(0)}
 	for _, after := range []time.Duration{findsNewLeaderWithin, pastCallWindow} {

@@ -57,7 +57,7 @@ func mayGo(o Observed, pod int) bool {
 	return Next(with(o, evict(pod))).Disruption() == InterruptsMember
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestWhatAReadingHasShownOutlastsAnyNumberOfLostOnes(t *testing.T) {
 	idle := func(changes ...func(*Observed)) Observed { return refused(t, with(converged(3), changes...)) }
 	rolling := func(o Observed) Observed { o, _ = watched(o, 0); return with(o, later(time.Minute)) }
@@ -94,7 +94,7 @@ func TestWhatAReadingHasShownOutlastsAnyNumberOfLostOnes(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestOnlyTheOneSickMemberMayGoBlindly(t *testing.T) {
 	one := with(refused(t, with(converged(5), lacksPeers(2))), blind)
 	two := with(refused(t, with(converged(5), lacksPeers(2), lagsBehind(3))), blind)
@@ -108,7 +108,7 @@ func TestOnlyTheOneSickMemberMayGoBlindly(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestANewPodEndsTheDoubtAboutItsMemberAndNoneAboutTheData(t *testing.T) {
 	newPods := func(o *Observed) { recreated(0, time.Hour)(o); recreated(2, time.Hour)(o) }
 	if !mayGo(with(refused(t, with(converged(3), lacksPeers(2))), blind, newPods), 1) {
@@ -122,7 +122,7 @@ func TestANewPodEndsTheDoubtAboutItsMemberAndNoneAboutTheData(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestAReadingEndsOnlyTheDoubtThatItCouldHaveShown(t *testing.T) {
 	alarm, behind := refused(t, with(converged(3), raisesCorrupt)), refused(t, with(converged(3), lagsBehind(2)))
 	for name, o := range map[string]Observed{"an alarm": alarm, "a member that is behind": behind} {
@@ -144,7 +144,7 @@ func TestAReadingEndsOnlyTheDoubtThatItCouldHaveShown(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestAMemberThatIsSilentWhileOthersRejectTheCredentialsHoldsADrain(t *testing.T) {
 	for _, problem := range []snapshot.Problem{snapshot.CertificateRefused, snapshot.Unauthenticated, snapshot.PermissionDenied} {
 		o := refused(t, with(converged(3), cutOffFromAll(problem), timesOut(2)))
@@ -157,7 +157,7 @@ func TestAMemberThatIsSilentWhileOthersRejectTheCredentialsHoldsADrain(t *testin
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestANewPodCountsAsSickOnlyAfterTheHealthTimeout(t *testing.T) {
 	for age, holds := range map[time.Duration]bool{59 * time.Second: false, pastHealthTimeout: true} {
 		seen := afterStep(with(onePodReplaced(), later(age), timesOut(2)))
@@ -191,7 +191,7 @@ func TestADoubtIsWrittenOnlyWhenItChanges(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestAResumeThatNamesTheDoubtEndsItAndNothingElse(t *testing.T) {
 	unread := func(o *Observed) { o.Probed, o.Members = false, nil }
 	readyAgain := func(o *Observed) { o.Pods[2].Ready = true }
@@ -219,7 +219,7 @@ func TestAResumeThatNamesTheDoubtEndsItAndNothingElse(t *testing.T) {
 	}
 }
 
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestADoubtThatAToolDropsReturnsToTheRecord(t *testing.T) {
 	o := with(refused(t, with(converged(3), timesOut(2))), blind)
 	told := o.AtStake()

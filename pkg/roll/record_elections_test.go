@@ -6,7 +6,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // movingToMember2 is a rollout that has just asked member 0 to hand over to member 2.

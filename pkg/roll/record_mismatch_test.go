@@ -34,7 +34,7 @@ func remembersAMismatch() Observed {
 	return afterStep(afterStep(with(outdated(3), underLoad(200))), underLoad(20), later(time.Hour))
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestLostWritesShowUnderLoad(t *testing.T) {
 	if d := Next(with(outdated(3), underLoad(200))); d.Outcome != Blocked || d.Verdict.Get(guard.RevisionsConsistent).Passed {
 		t.Errorf("with lost writes: %s", d)
@@ -44,7 +44,7 @@ func TestLostWritesShowUnderLoad(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAConfirmedDifferenceOutlastsProbesThatCannotCompare(t *testing.T) {
 	for name, change := range map[string]func(*Observed){
 		"nothing":           later(time.Hour),
@@ -98,7 +98,7 @@ func TestAResumeDoesNotPassADifferenceThatStillShows(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestOneProbeOnlyRaisesASuspicion(t *testing.T) {
 	once := afterStep(with(outdated(3), underLoad(200)), underLoad(0), later(2*time.Second))
 	if d := Next(once); d.Outcome != Blocked || d.Reason == rollout.ReasonDataMismatch {
@@ -113,7 +113,7 @@ func evictionOf(i int) func(*Observed) {
 	return func(o *Observed) { o.Intent = Intent{Kind: Evict, PodUID: o.Pods[i].UID, Request: "request"} }
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestTheMemoryOfADifferenceHoldsNoDrain(t *testing.T) {
 	if d := Next(with(remembersAMismatch(), evictionOf(2))); d.Step != rollout.StepEvict || !d.Write.Record.Mismatch.Confirmed {
 		t.Errorf("with the memory alone: %s", d)
@@ -147,7 +147,7 @@ func TestOnlyAConfirmedDifferenceHaltsAStep(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestAConfirmedDifferenceOutlastsTheAnnotations(t *testing.T) {
 	blocked := afterStep(remembersAMismatch())
 	idle := afterStep(afterStep(with(converged(3), underLoad(200), evictionOf(2))), underLoad(20))

@@ -8,7 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestTheNextMemberIsRehearsedDuringTheCooldown(t *testing.T) {
 	cooling := with(onePodReplaced(), rehearse)
 	if d := admitted(cooling); d.Effect.Kind != CreateJob || d.Pod != 1 || d.Write.Record.Step == nil {
@@ -37,7 +37,7 @@ func TestTheNextMemberIsRehearsedDuringTheCooldown(t *testing.T) {
 	}
 }
 
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestAJobWithoutAVerdictIsFollowedByAnotherButNotForEver(t *testing.T) {
 	start := with(outdated(3), rehearse)
 	resumed := with(afterStep(jobEnded(start, JobFailed)), func(o *Observed) { o.ResumeToken = "now" })
@@ -53,7 +53,7 @@ func TestAJobWithoutAVerdictIsFollowedByAnotherButNotForEver(t *testing.T) {
 	}
 }
 
-// Case SS-42 in test/cases.
+// Case SS-42 in test/checks/cases.
 func TestASkippedRehearsalIsNoPass(t *testing.T) {
 	start := with(outdated(3), rehearse)
 	d := Next(with(announced(start), jobIs(JobSkipped, "no room")))

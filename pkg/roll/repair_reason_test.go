@@ -155,7 +155,7 @@ func outsideTheWindow(changes ...func(*Observed)) Observed {
 	return afterStep(with(with(outdated(3), parallel, maySetRevision, windowClosed), changes...))
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestTimeCountsFromThePodsChanceToStart(t *testing.T) {
 	o, early := watched(with(outsideTheWindow(), comesBack(1), noNodeYet(1)), time.Hour)
 	o = with(o, func(o *Observed) { o.Pods[1].Trouble, o.Pods[1].CouldStart = snapshot.NoTrouble, o.Now })
@@ -165,7 +165,7 @@ func TestTimeCountsFromThePodsChanceToStart(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestAPodWithoutANodeIsRepairedOnlyIfItsPlacementChanges(t *testing.T) {
 	for _, c := range []struct {
 		old, next string
@@ -180,7 +180,7 @@ func TestAPodWithoutANodeIsRepairedOnlyIfItsPlacementChanges(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestLostAnswersBetweenGoodOnesNeverAddUp(t *testing.T) {
 	o := with(outsideTheWindow(), probeFails(1))
 	for range 40 {
@@ -195,7 +195,7 @@ func TestLostAnswersBetweenGoodOnesNeverAddUp(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestOnlyARehearsalThatTheTemplateHasFailedStopsARepair(t *testing.T) {
 	for _, state := range []JobState{JobStuck, JobFailed} {
 		for _, otherCause := range []bool{false, true} {
@@ -220,7 +220,7 @@ func TestARehearsalThatPassesEndsTheFlaw(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 	for name, c := range map[string]struct {
 		tag, others, cluster string
@@ -250,7 +250,7 @@ func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestARevertReplacesAReadyPodThatServesNobody(t *testing.T) {
 	for name, fault := range map[string]func(*Observed){
 		"no answer": timesOut(2),
@@ -280,7 +280,7 @@ func TestUndoingAFinishedRolloutReplacesAReadyPodThatServesNobody(t *testing.T) 
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestNoCommandIsPrintedForASilentVoterThatTheQuorumNeeds(t *testing.T) {
 	o := with(outdated(3), down(2), timesOut(1), func(o *Observed) { o.Pods[2].NodeSilent = true })
 	if o, _ = watched(o, time.Hour); o.Record.Command != "" {
@@ -288,7 +288,7 @@ func TestNoCommandIsPrintedForASilentVoterThatTheQuorumNeeds(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestAStepLocksSoonIfItsPodIsNotCreated(t *testing.T) {
 	stopping, _ := watched(afterStep(outdated(3), terminating(2)), time.Minute)
 	if afterStep(with(stopping, missing(2))).Set.Partition != 2 {
@@ -360,7 +360,7 @@ func TestTheEvictionOfAHeldMemberThatIsStartingUpgradesNothing(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestLostAnswersWithAGapBetweenThemAreNoSilence(t *testing.T) {
 	unready := func(o *Observed) {
 		o.Pods[1].Ready, o.Pods[1].ReadyChanged, o.Pods[1].Started = false, o.Now.Add(-time.Hour), o.Now.Add(-time.Hour)

@@ -37,7 +37,7 @@ func beingRepaired() Observed {
 	return afterStep(promoted, updated(0), func(o *Observed) { o.Pods[0].Trouble = snapshot.NoTrouble })
 }
 
-// Case SS-32 in test/cases.
+// Case SS-32 in test/checks/cases.
 func TestABrokenMemberGetsTheNewTemplateFirstWithoutAnUnlock(t *testing.T) {
 	for _, policy := range []snapshot.Management{snapshot.OrderedReady, snapshot.Parallel} {
 		for broken := range 3 {
@@ -104,7 +104,7 @@ func TestTwoBrokenMembersOfFiveAreRepairedFromTheLowest(t *testing.T) {
 }
 
 // The manifest has raised the partition together with the replicas, so the first new pod got the old template.
-// Case SS-33 in test/cases.
+// Case SS-33 in test/checks/cases.
 func TestANewOrdinalThatCannotStartOnTheOldTemplateIsRepaired(t *testing.T) {
 	o := with(outdated(5), crashing(3), missing(4), maySetRevision)
 	for i := range 3 {
@@ -124,7 +124,7 @@ func TestWithoutAQuorumAPersonDeletesThePod(t *testing.T) {
 	}
 }
 
-// Case SS-32 in test/cases.
+// Case SS-32 in test/checks/cases.
 func TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers(t *testing.T) {
 	starting := afterStep(beingRepaired())
 	halted := afterStep(with(starting, crashing(0), later(pastReadyTimeout)))

@@ -8,7 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // memberReplaced gives member 2 a new id in all member lists, as when a person removes the
@@ -87,7 +87,7 @@ func TestMembersMayBeReplacedBeforeTheFirstStep(t *testing.T) {
 
 // While a pod is missing, etcdroll normally does not lock the StatefulSet, because this pod would get
 // its old revision again. But with maxUnavailable 2, Kubernetes could replace etcd-2 as well.
-// Case SS-10 in test/cases.
+// Case SS-10 in test/checks/cases.
 func TestMaxUnavailable2IsLockedEvenWhileAPodIsMissing(t *testing.T) {
 	o := with(outdated(3), partitionSet(1), missing(1))
 	o.Set.MaxUnavailable = 2
@@ -98,7 +98,7 @@ func TestMaxUnavailable2IsLockedEvenWhileAPodIsMissing(t *testing.T) {
 
 // etcdroll rolls out at most nine replicas. It locks a larger StatefulSet all the same, so that Kubernetes does
 // not replace its pods without checks.
-// Case SS-10 in test/cases.
+// Case SS-10 in test/checks/cases.
 func TestAStatefulSetThatIsScaledToTenIsLocked(t *testing.T) {
 	o := with(outdated(9), partitionSet(0))
 	o.Set.Replicas, o.Set.StatusReplicas = 10, 10
@@ -140,7 +140,7 @@ func TestAMemberThatServesShowsThatTheQuorumIsNotLost(t *testing.T) {
 
 // The clock of the node is two minutes behind the API server. So a pod that was created
 // five seconds ago seems to have been Ready for two minutes.
-// Case CG-09 in test/cases.
+// Case CG-09 in test/checks/cases.
 func TestASlowClockDoesNotShortenTheCooldown(t *testing.T) {
 	o := with(outdated(3), updated(2))
 	o.Pods[2].Created = noon.Add(-5 * time.Second) // by the clock of the API server

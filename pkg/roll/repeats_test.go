@@ -25,7 +25,7 @@ func TestARevisionThatKubernetesResetsHoldsNoDrain(t *testing.T) {
 	}
 }
 
-// Case SS-32 in test/cases.
+// Case SS-32 in test/checks/cases.
 func TestALoopIsShownAndKeepsTheTriggerAwakeUntilItsWriteLasts(t *testing.T) {
 	triggerRests := func(o Observed) bool {
 		o.OnlyMetadata, o.Probed, o.Members = true, false, nil

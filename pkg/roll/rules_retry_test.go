@@ -32,7 +32,7 @@ func allJobs(state JobState) func(rollout.JobKind) JobState {
 	return func(rollout.JobKind) JobState { return state }
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestARepairUsesNoTemplateThatFindsNoNode(t *testing.T) {
 	rehearsing := with(jobSeen(with(outdated(3), rehearse, maySetRevision)), jobIs(JobRunning, "0/3 nodes match the selector"))
 	for name, o := range map[string]Observed{
@@ -57,7 +57,7 @@ func refusedAndBroken() Observed {
 	return with(afterStep(jobEnded(with(outdated(3), rehearse, maySetRevision), JobFailed)), crashing(1))
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestAnOldFailureIsTriedAgainWhileAPodIsBroken(t *testing.T) {
 	o, replaced, jobs := withJobs(refusedAndBroken(), 4*time.Minute, allJobs(JobPassed))
 	if replaced || jobs[rollout.JobRehearsal] > 0 {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/advice/deletion"
-	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 

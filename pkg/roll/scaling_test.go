@@ -36,7 +36,7 @@ func TestScalingUpIsLockedBeforeTheNewPodsExist(t *testing.T) {
 }
 
 // A new member may start only with the template that lists it, and a lock would give it the old one.
-// Case SS-33 in test/cases.
+// Case SS-33 in test/checks/cases.
 func TestNewOrdinalsGetTheNewTemplate(t *testing.T) {
 	for when, o := range map[string]Observed{
 		"with a new template":        with(converged(3), scaled(5), newTemplate("etcd-c")),

@@ -19,7 +19,7 @@ func holdingLast(hold rollout.LastMemberHold) Observed {
 	return o
 }
 
-// Case SS-40 in test/cases.
+// Case SS-40 in test/checks/cases.
 func TestNoRestartBeginsOutsideOfAWindow(t *testing.T) {
 	for name, start := range map[string]Observed{
 		"the first member":      outdated(3),
@@ -96,7 +96,7 @@ func TestAnUpdatedMemberThatFailsDuringTheHoldIsReported(t *testing.T) {
 	}
 }
 
-// Case SS-41 in test/cases.
+// Case SS-41 in test/checks/cases.
 func TestTheLastMemberWaitsForItsApproval(t *testing.T) {
 	o := afterStep(holdingLast(rollout.LastMemberHold{Approval: true}))
 	o.LastMemberApproved = "another"
@@ -173,7 +173,7 @@ func TestTheLastMemberOnTheOldTemplateIsHeldAfterASecondChange(t *testing.T) {
 	}
 }
 
-// Case SS-40 in test/cases.
+// Case SS-40 in test/checks/cases.
 func TestOnlyTheWaivedRevisionPassesItsWindow(t *testing.T) {
 	waiting := with(outdated(3), windowClosed)
 	waiting = with(waiting, written(Next(waiting)))

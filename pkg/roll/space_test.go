@@ -29,7 +29,7 @@ func probeFails(indexes ...int) func(*Observed) {
 	}
 }
 
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestOnlyAHigherQuotaRollsOutUnderNoSpace(t *testing.T) {
 	if d := Next(with(raisingTheQuota(), ledBy(0))); d.Step != rollout.StepReplace {
 		t.Errorf("got %s", d)
@@ -48,7 +48,7 @@ func TestOnlyAHigherQuotaRollsOutUnderNoSpace(t *testing.T) {
 }
 
 // Under OrderedReady, Kubernetes would not create a higher pod again.
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestUnreadyPodsGetTheQuotaOnlyWhereKubernetesRecreatesThem(t *testing.T) {
 	o := afterStep(with(raisingTheQuota(), probeFails(0, 1, 2)))
 	if d := Next(o); o.Set.CurrentRevision != newRev || d.Effect.Kind != DeletePod || d.Pod != 0 {
@@ -92,7 +92,7 @@ func TestAnAlarmThatHoldsANewPodBackIsNamed(t *testing.T) {
 }
 
 // etcd would raise the alarm again at the next write.
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestAMissingPodLeadsToDisarmOnlyIfTheDatabasesHaveRoom(t *testing.T) {
 	full := afterStep(outdated(3), missing(2), outOfSpace, probeFails(0, 1), databasesFull)
 	d := Next(full)

@@ -21,7 +21,7 @@ func newPool(recorded string, changes ...func(*Observed)) Observed {
 // strands lets an evicted pod come back with the old template, for which no node is left.
 func strands(i int) func(*Observed) { return func(o *Observed) { comesBack(i)(o); noNodeYet(i)(o) } }
 
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAStrandedPodGetsTheNewPoolOnceItsRehearsalHasPassed(t *testing.T) {
 	cooling := afterStep(afterStep(jobEnded(newPool("old pool"), JobPassed), updated(2)), later(pastCooldown))
 	for name, o := range map[string]Observed{
@@ -52,7 +52,7 @@ func TestWithoutRehearsalsAStrandedPodWaitsForNoHook(t *testing.T) {
 	}
 }
 
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAStrandedPodIsNotUpgradedBeforeTheBackup(t *testing.T) {
 	o := newPool("old pool", strands(1), minorUpgrade, hookBefore)
 	slowBackup := func(kind rollout.JobKind) JobState {
@@ -186,7 +186,7 @@ func hasTypo(o *Observed) {
 	o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonConfigInvalid, Message: "unknown key"}
 }
 
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAPodWithoutANodeMovesAtOnceAndNoOtherPodFollows(t *testing.T) {
 	for name, hold := range schedules {
 		for i := range 3 {
@@ -212,7 +212,7 @@ func TestAPodWithoutANodeMovesAtOnceAndNoOtherPodFollows(t *testing.T) {
 	}
 }
 
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAPersonAndTheLastMembersHoldStillHoldAMove(t *testing.T) {
 	halts := func(o *Observed) {
 		o.Status = rollout.Status{Phase: rollout.PhaseHalted, HaltID: "h", HaltedRevision: newRev}

@@ -113,7 +113,7 @@ func TestEachCauseWaitsForWhatTheManualSays(t *testing.T) {
 	}
 }
 
-// Case SS-49 in test/cases.
+// Case SS-49 in test/checks/cases.
 func TestATemplateCuresPodsThatASidecarKeepsUnready(t *testing.T) {
 	o := with(outdated(3), sidecarFails(0, 1, 2), maySetRevision, ledBy(1))
 	for name, c := range map[string]struct {
@@ -139,7 +139,7 @@ func TestATemplateCuresPodsThatASidecarKeepsUnready(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestTheCurrentRevisionIsOneThatWorks(t *testing.T) {
 	proven := with(outdated(3), updated(2), newRevisionIsCurrent, maySetRevision, begunFrom(oldRev))
 	allUpdated := func(version string) Observed { // the last pod is not Ready yet, so Kubernetes keeps the old revision
@@ -176,7 +176,7 @@ func TestTheCurrentRevisionIsOneThatWorks(t *testing.T) {
 	}
 }
 
-// Case SS-48 in test/cases.
+// Case SS-48 in test/checks/cases.
 func TestAStatefulSetWithoutPodsWakesWithTheNewTemplate(t *testing.T) {
 	for name, before := range map[string]Observed{"converged": converged(3), "halted": afterStep(newPodNotReady())} {
 		stillStopping := with(before, scaled(0), func(o *Observed) { o.Set.StatusReplicas = 1 })
@@ -250,7 +250,7 @@ func TestAPauseLetsARepairProveItsTemplate(t *testing.T) {
 	}
 }
 
-// Case SS-48 in test/cases.
+// Case SS-48 in test/checks/cases.
 func TestASlowWakeIsNotLockedBeforeItsLastPod(t *testing.T) {
 	asleep := afterStep(afterStep(with(converged(3), scaled(0))))
 	o := afterStep(with(asleep, scaled(3), newTemplate("restored")), func(o *Observed) { o.Pods[0] = pod(0, "restored") }, down(0))
@@ -264,7 +264,7 @@ func TestASlowWakeIsNotLockedBeforeItsLastPod(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestTheTemplateOfARepairDoesNotOutliveItsRollout(t *testing.T) {
 	proven := with(outdated(3), updated(2), newRevisionIsCurrent, maySetRevision, begunFrom(oldRev), windowClosed)
 	for _, next := range []string{oldRev, "etcd-c"} {
@@ -281,7 +281,7 @@ func TestAQuickRevertWithoutThePermissionToDeleteDoesNotHalt(t *testing.T) {
 	}
 }
 
-// Case SS-47 in test/cases.
+// Case SS-47 in test/checks/cases.
 func TestAMissingNodeStartsNoUpgradeOutsideOfTheWindow(t *testing.T) {
 	for _, version := range []string{"3.6.17", "3.7.3"} {
 		o := afterStep(with(outdated(3), maySetRevision, windowClosed, func(o *Observed) { o.Template.Version = version }))

@@ -9,7 +9,7 @@ import (
 
 func recordLost(o *Observed) { o.Record, o.Status = rollout.Record{}, rollout.Status{} }
 
-// Case SS-34 in test/cases.
+// Case SS-34 in test/checks/cases.
 func TestEachUnguardedRestartIsRecordedOnce(t *testing.T) {
 	const third = "etcd-c"
 	changed := with(converged(3), newTemplate(third), partitionSet(0))

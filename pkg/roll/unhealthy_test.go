@@ -26,7 +26,7 @@ func writesWithoutMember1(entries uint64) func(*Observed) {
 
 // The replaced pod is pod 2. Its member is healthy, but member 1 is behind. Only the
 // progress of member 1 counts.
-// Case ET-19 in test/cases.
+// Case ET-19 in test/checks/cases.
 func TestAnotherMemberThatIsBehindHaltsOnlyWithoutProgress(t *testing.T) {
 	const behind, lessBehind = 200, 600 // entries that member 1 has applied; the others have applied 1000
 	o := with(onePodReplaced(), later(pastHealthTimeout), applied(1, behind))
@@ -41,7 +41,7 @@ func TestAnotherMemberThatIsBehindHaltsOnlyWithoutProgress(t *testing.T) {
 
 // An alarm halts the rollout at once. But here the user has overridden the alarm, and member 1 has only
 // just stopped answering, so etcdroll must wait for it.
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestAnOverriddenAlarmDoesNotHalt(t *testing.T) {
 	o := with(onePodReplaced(), later(pastHealthTimeout), outOfSpace, silent(1))
 	o.Overrides = []snapshot.Override{{Gate: guard.NoAlarms, Revision: newRev, Until: noon.Add(time.Hour), Reason: "known"}}

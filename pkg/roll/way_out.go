@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )

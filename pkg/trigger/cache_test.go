@@ -59,7 +59,7 @@ func TestTheCacheKeepsOnlyWhatADecisionNeeds(t *testing.T) {
 
 // After a rollout, roll-fn still owns the partition field. The trigger must send an event, so that roll-fn gives the field up.
 // Otherwise the owner of the StatefulSet would get a conflict when they apply the manifest again.
-// Case PU-07 in test/cases.
+// Case PU-07 in test/checks/cases.
 func TestTheCacheKeepsWhoOwnsThePartitionField(t *testing.T) {
 	api := newAPIServer(t)
 	api.put("statefulsets", newStatefulSet("etcd", func(set *appsv1.StatefulSet) {
@@ -125,7 +125,7 @@ func TestEachChangeIsReportedAndSaysWhetherRollFnMadeIt(t *testing.T) {
 	}
 }
 
-// Case CG-08 in test/cases.
+// Case CG-08 in test/checks/cases.
 func TestAfterANewListOnlyChangedObjectsAreReported(t *testing.T) {
 	api := newAPIServer(t)
 	api.put("statefulsets", newStatefulSet("etcd"))
@@ -141,7 +141,7 @@ func TestAfterANewListOnlyChangedObjectsAreReported(t *testing.T) {
 
 // A watch can stop reporting changes although its connection is open. So the informers ask the API server to end each watch
 // after some minutes, and start a new one.
-// Cases KN-19 and CG-06 in test/cases.
+// Cases KN-19 and CG-06 in test/checks/cases.
 func TestNoWatchLastsLongerThanTenMinutes(t *testing.T) {
 	api := newAPIServer(t)
 	startCache(t, api)

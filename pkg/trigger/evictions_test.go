@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // evictionOf is the request of a tool that evicts the pod prod/NAME.

@@ -102,7 +102,7 @@ func TestPropertyNeverMoreRolloutsThanTheLimit(t *testing.T) {
 	})
 }
 
-// Case SS-29 in test/cases.
+// Case SS-29 in test/checks/cases.
 func TestWithALimitOfOneTheStatefulSetsRollOneAfterTheOther(t *testing.T) {
 	inSimulation(t, Limits{MaxRolling: 1}, func(t *testing.T, sim *simulation) {
 		sim.answer = func(r events.Request, e event.Event) (events.Response, error) {

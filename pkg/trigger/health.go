@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // Health says whether the trigger can do its work. The zero value is not ready.

@@ -7,13 +7,13 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // Only staging needs events, so no delivery for prod shows that the function works. Kubernetes asks only a ready
 // trigger about the evictions in prod.
-// Case SS-29 in test/cases.
+// Case SS-29 in test/checks/cases.
 func TestAFunctionThatFailsInOneNamespaceLeavesTheTriggerReady(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer events.Response

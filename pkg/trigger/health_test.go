@@ -7,8 +7,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // Kubernetes evicts members without a review while no trigger is ready. The time in this test is simulated.

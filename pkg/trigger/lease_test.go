@@ -64,7 +64,7 @@ func TestOneReplicaLeadsAndTheOtherTakesOver(t *testing.T) {
 }
 
 // Another replica writes its own name into the lease.
-// Case CG-09 in test/cases.
+// Case CG-09 in test/checks/cases.
 func TestLeadEndsWhenTheLeaseIsLost(t *testing.T) {
 	api := newAPIServer(t)
 	workBegan, workEnded := make(chan struct{}), make(chan struct{})

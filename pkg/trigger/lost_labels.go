@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/state/ownership"
+	"github.com/etcdroll/etcdroll/internal/stored/ownership"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 

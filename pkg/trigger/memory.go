@@ -15,7 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/state/repeat"
+	"github.com/etcdroll/etcdroll/internal/rollout/repeat"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )

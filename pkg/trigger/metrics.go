@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // Metrics are the trigger's counters. The trigger also serves the metrics of the StatefulSets, because Prometheus

@@ -195,7 +195,7 @@ func TestANamespaceThatIsLostLaterIsLeftOutUntilItReturns(t *testing.T) {
 	}
 }
 
-// Case SS-29 in test/cases.
+// Case SS-29 in test/checks/cases.
 func TestALaterWaveWaitsForALostNamespaceAndThenForItsRollouts(t *testing.T) {
 	w := newTwoTeams(t)
 	w.api.forbid("namespace staging")

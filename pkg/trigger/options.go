@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/server"
 )
 
 // Options are all settings of the process.

@@ -45,7 +45,7 @@ const (
 // late. Once its StatefulSet has changed, it can come again at any time, also in a later release.
 //
 // One goroutine takes all turns, so the seed decides everything.
-// Cases KN-04 and SS-29 in test/cases.
+// Cases KN-04 and SS-29 in test/checks/cases.
 func TestPropertyRolloutsKeepTheirOrderWhateverHappensToEvents(t *testing.T) {
 	seeds := uint64(*orderSeeds)
 	if testing.Short() {

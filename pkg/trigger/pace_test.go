@@ -24,7 +24,7 @@ func behindABroker(t *testing.T, test func(t *testing.T, sim *simulation)) {
 	})
 }
 
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestBehindABrokerChangesWaitForThePause(t *testing.T) {
 	behindABroker(t, func(t *testing.T, sim *simulation) {
 		for range 12 {

@@ -16,13 +16,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 	"github.com/etcdroll/etcdroll/test/scale/fakebroker"
 )
 
@@ -32,7 +32,7 @@ import (
 //
 // The seed decides the cool-downs, the time of each check and which events are lost. The promises must hold in whatever
 // order the goroutines run.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 	for seed, c := range []struct {
 		sets int
@@ -72,7 +72,7 @@ func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 }
 
 // A check takes up to six seconds, so the function can make only about half as many as the trigger asks for.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestTheQueueOfAnOverloadedFunctionStaysShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		crowd := newCrowd(t, 1, 30, 6*time.Second)

@@ -17,9 +17,9 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
+	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/server"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // fakeSink accepts all events, and remembers about which StatefulSets they are.
@@ -170,7 +170,7 @@ func checkPermissions(t *testing.T, requests []string) {
 	}
 }
 
-// Case CG-07 in test/cases.
+// Case CG-07 in test/checks/cases.
 func TestNoChangeIsMissedWhenAWatchExpires(t *testing.T) {
 	api, sink := newAPIServer(t), newFakeSink(t)
 	api.put("statefulsets", newStatefulSet("etcd"))
@@ -184,7 +184,7 @@ func TestNoChangeIsMissedWhenAWatchExpires(t *testing.T) {
 	sink.waitForEventAbout(t, "prod/etcd")
 }
 
-// Case CG-10 in test/cases.
+// Case CG-10 in test/checks/cases.
 func TestAMissingPermissionEndsTheProcess(t *testing.T) {
 	for _, request := range []string{"list statefulsets", "list pods", "watch statefulsets", "watch pods", "get leases", "create leases"} {
 		t.Run(request, func(t *testing.T) {
@@ -238,7 +238,7 @@ func TestAPermissionThatIsRemovedLaterEndsTheProcess(t *testing.T) {
 }
 
 // A proxy in front of the API server can delay the new kind of watch. So the error names the variable that turns it off.
-// Case CG-05 in test/cases.
+// Case CG-05 in test/checks/cases.
 func TestTheProcessEndsIfTheCachesAreNotFilledInTime(t *testing.T) {
 	api, sink := newAPIServer(t), newFakeSink(t)
 	api.neverSynced = true
@@ -259,7 +259,7 @@ func TestUnreachableAPIServerGivesOneLine(t *testing.T) {
 }
 
 // Knative sets K_SINK only after the first start of the pod, and then restarts it. Until then, the trigger only waits.
-// Case KN-14 in test/cases.
+// Case KN-14 in test/checks/cases.
 func TestWithoutASinkTheTriggerIsNotReadyAndReadsNothing(t *testing.T) {
 	api := newAPIServer(t)
 	options := newOptions(t, api.kubeconfig(t), "")

@@ -58,7 +58,7 @@ func TestATriggerThatStopsSendsNothingThatIsQueued(t *testing.T) {
 }
 
 // Only one rollout may run, and prod/b has taken the place of the halted prod/a.
-// Case SS-29 in test/cases.
+// Case SS-29 in test/checks/cases.
 func TestARolloutWaitsForItsTurnHoweverItsHaltEnds(t *testing.T) {
 	const record = `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}`
 	for name, endHalt := range map[string]func(*appsv1.StatefulSet){

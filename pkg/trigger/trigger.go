@@ -13,9 +13,9 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 const (

@@ -62,7 +62,7 @@ func TestAHaltAboutAPodCostsOneEventForEachChange(t *testing.T) {
 }
 
 // The sink is a broker, which accepts every event. So no response says when to send the next event.
-// Cases KN-01 and KN-06 in test/cases.
+// Cases KN-01 and KN-06 in test/checks/cases.
 func TestEventsAreRepeatedWithGrowingDelays(t *testing.T) {
 	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
 		sim.addConverged(etcdSet)
@@ -152,7 +152,7 @@ func TestAfterAChangeByRollFnTheTriggerWaitsForTheResponse(t *testing.T) {
 
 // The second event fails twice. After a network error, the trigger sends it again one second later. After status 503, the
 // trigger waits as long as the header Retry-After says.
-// Case KN-09 in test/cases.
+// Case KN-09 in test/checks/cases.
 func TestAnEventThatIsNotDeliveredIsSentAgain(t *testing.T) {
 	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
 		sim.answer = func(r events.Request, e event.Event) (events.Response, error) {

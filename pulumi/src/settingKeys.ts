@@ -1,4 +1,4 @@
-// Generated from internal/state/settings/keys.go by make generate. Do not edit.
+// Generated from internal/settings/keys.go by make generate. Do not edit.
 
 /** What a key of config.yaml takes. Only etcdroll can read a value with its own format. */
 export type Kind = "text" | "truth" | "own format" | ["number" | "whole number", least: number, most: number];

@@ -9,7 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 const (

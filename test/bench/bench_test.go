@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/test/measure"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 var update = flag.Bool("update", false, "write the table into docs/evidence.md")

@@ -2,7 +2,7 @@ package main
 
 import (
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/measure"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 const (

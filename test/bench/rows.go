@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 // day is the state of the etcd cluster during the rollout.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/test/measure"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 // run is the result of one rollout. All times are in seconds.

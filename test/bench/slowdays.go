@@ -13,7 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 const (

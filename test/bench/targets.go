@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 // Targets for the recommended template on a healthy cluster.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 // shownPause is the shortest pause in a timeline, beyond the time between two writes.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // verdictRun is the time from one apply to the end of kubectl etcdroll wait, in seconds.

@@ -12,9 +12,9 @@ import (
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/round"
 	"github.com/etcdroll/etcdroll/test/chaos/sabotage"
+	"github.com/etcdroll/etcdroll/test/checks/mutations"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/mutations"
 )
 
 // allSabotages is the value of -without that tests one sabotage after the other.

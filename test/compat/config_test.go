@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/fixture"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/settings"
 )
 
 // configured has the value that each config.yaml in testdata gives a setting, under its present name.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/pkg/events/otlp"
 	"github.com/etcdroll/etcdroll/pkg/fn/serve"
-	"github.com/etcdroll/etcdroll/pkg/otlp"
 	"github.com/etcdroll/etcdroll/pkg/trigger"
 )
 

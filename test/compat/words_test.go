@@ -13,8 +13,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/fixture"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )

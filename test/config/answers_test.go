@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/test/docs/blocks"
+	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 

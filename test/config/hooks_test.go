@@ -22,7 +22,7 @@ import (
 
 // findPromtool may download Prometheus, which works only outside the cluster's network.
 func findPromtool(ctx context.Context) (string, error) {
-	out, err := exec.CommandContext(ctx, "../monitoring/promtool.sh").Output()
+	out, err := exec.CommandContext(ctx, "../checks/monitoring/promtool.sh").Output()
 	return strings.TrimSpace(string(out)), err
 }
 

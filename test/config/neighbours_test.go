@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 )
 
 // labelRule stands for a rule of Kyverno. Its arguments are a namespace, and a user that it exempts.

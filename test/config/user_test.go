@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/metadata"
 
-	"github.com/etcdroll/etcdroll/test/docs/blocks"
+	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 )
 

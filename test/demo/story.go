@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/upgrade"
+	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
 
 //go:embed config.yaml

@@ -12,7 +12,7 @@ const etcdRefusesPassword = "invalid user ID or password"
 
 // With a wrong password in the Secret, etcdroll cannot ask the members of etcd, so it replaces no
 // pod. After the password is corrected, the rollout continues by itself.
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestAWrongPasswordBlocksUntilItIsCorrected(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)

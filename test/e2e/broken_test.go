@@ -58,7 +58,7 @@ func optionsWithQuickHalt() etcdset.Options {
 // The owner reverts a broken template, but Kubernetes does not replace the broken pod. etcdroll has
 // no right to delete pods, so its message has the command for that. After a person has run the
 // command, the rollout finishes.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestABrokenTemplateHaltsAndIsFixedByHand(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, optionsWithQuickHalt())
@@ -79,7 +79,7 @@ func TestABrokenTemplateHaltsAndIsFixedByHand(t *testing.T) {
 
 // The owner reverts a broken template. etcdroll has the right to delete pods, so it deletes the
 // broken pod by itself.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestABrokenTemplateIsFixedByItsRevert(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, optionsWithQuickHalt())

@@ -38,7 +38,7 @@ func checkDeletions(t *testing.T, r observer.Report, want map[int]int) {
 
 // The owner reverts the template when only pod 2 is updated. Kubernetes gives the old revision its
 // old name again. So pod 2 is replaced once more, and the other pods are never replaced.
-// Case SS-15 in test/cases.
+// Case SS-15 in test/checks/cases.
 func TestTheTemplateIsRevertedDuringARollout(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
@@ -66,7 +66,7 @@ func TestTheTemplateIsRevertedDuringARollout(t *testing.T) {
 
 // Each time that pod 2 is updated, the owner changes the template again. So pod 2 is replaced three
 // times. The StatefulSet is locked at each change, so Kubernetes replaces no pod on its own.
-// Case SS-16 in test/cases.
+// Case SS-16 in test/checks/cases.
 func TestThreeTemplateChangesDuringOneRollout(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
@@ -88,7 +88,7 @@ func TestThreeTemplateChangesDuringOneRollout(t *testing.T) {
 
 // There is no rollout, and another person lowers the partition. etcdroll raises it again.
 // No pod restarts.
-// Case SS-17 in test/cases.
+// Case SS-17 in test/checks/cases.
 func TestAnIdleSetFoundUnlockedIsLocked(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
@@ -112,7 +112,7 @@ func TestAnIdleSetFoundUnlockedIsLocked(t *testing.T) {
 // The owner applies the manifest server-side and never uses force. While etcdroll replaces a pod,
 // this fails with a conflict, because etcdroll has changed the partition. It breaks nothing. After
 // the rollout, it always works: without a partition in the manifest, and with any partition.
-// Case PU-07 in test/cases.
+// Case PU-07 in test/checks/cases.
 func TestTheOwnerAppliesWithoutForceAfterARollout(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())

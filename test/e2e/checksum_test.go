@@ -8,7 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/test/docs/blocks"
+	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 )
 
 // withSettingsAndToken takes etcd's variables from the ConfigMap of the recipe, and mounts its Secret.

@@ -125,7 +125,7 @@ func (s *testbed) waitAccepted() {
 // A person who may edit only the ConfigMap wants to learn a password. First they configure
 // a port on which their own program listens. Then they configure the Secret of another
 // team, which etcdroll's function can read.
-// Cases ET-40 and ET-42 in test/cases.
+// Cases ET-40 and ET-42 in test/checks/cases.
 func TestAnEditorOfTheConfigMapGetsNoPassword(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)
@@ -182,7 +182,7 @@ func (s *testbed) checkCredentialsHidden(user, password string, logs ...string) 
 // etcd serves plain HTTP, but the pod template does not show this. The ConfigMap says it,
 // but an attacker could have written that to read the password from the network. So
 // etcdroll sends no password until the owner changes the template.
-// Case ET-40 in test/cases.
+// Case ET-40 in test/checks/cases.
 func TestAPasswordIsSentWithoutTLSOnlyIfTheTemplateShowsHTTP(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)
@@ -220,7 +220,7 @@ func schemeInTemplate(template *corev1.PodTemplateSpec) {
 
 // The pod has ended, but a finalizer keeps its object. The status still shows the IP
 // address, which may belong to another program by now.
-// Case ET-41 in test/cases.
+// Case ET-41 in test/checks/cases.
 func TestAPodThatHasEndedIsNotContacted(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)

@@ -11,7 +11,7 @@ import (
 // etcdroll's function kills itself right before or after it writes to the StatefulSet, or before or
 // after it moves the leader. With "odd", this happens the 1st, 3rd, 5th time and so on, and with
 // "even" the 2nd, 4th and so on. Pod 2 leads at the start, so that two leader moves are needed.
-// Case KN-12 in test/cases.
+// Case KN-12 in test/checks/cases.
 func TestTheFunctionIsKilledBeforeAndAfterWritesAndMoves(t *testing.T) {
 	for _, crash := range []struct{ checkpoint, times string }{
 		{"before-write", "odd"}, {"before-write", "even"}, {"after-write", "odd"}, {"after-write", "even"},
@@ -42,7 +42,7 @@ func TestTheFunctionIsKilledBeforeAndAfterWritesAndMoves(t *testing.T) {
 
 // There are two of each of etcdroll's programs. Each trigger sends its events to its own function.
 // No Lease prevents that both act at the same time.
-// Case KN-11 in test/cases.
+// Case KN-11 in test/checks/cases.
 func TestTwoFunctionsRunAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
@@ -76,7 +76,7 @@ func rolloutThroughRelay(t *testing.T, policy relay.Policy) []relay.Event {
 	return relayed.Events()[before:]
 }
 
-// Case KN-05 in test/cases.
+// Case KN-05 in test/checks/cases.
 func TestARolloutSucceedsWhenEverySecondEventIsLost(t *testing.T) {
 	t.Parallel()
 	events := rolloutThroughRelay(t, relay.LoseEverySecond)
@@ -91,7 +91,7 @@ func TestARolloutSucceedsWhenEverySecondEventIsLost(t *testing.T) {
 	}
 }
 
-// Cases KN-04 and KN-08 in test/cases.
+// Cases KN-04 and KN-08 in test/checks/cases.
 func TestEventsComeLateOutOfOrderAndThreeTimes(t *testing.T) {
 	t.Parallel()
 	rolloutThroughRelay(t, relay.DelayAndTriple)

@@ -41,7 +41,7 @@ func (s *testbed) maxUnavailable() int {
 // The manifest allows two unavailable pods. If Kubernetes would apply this, etcdroll
 // refuses the rollout until the owner corrects the manifest. If the feature gate is off,
 // etcdroll makes a normal rollout. There are never two members down.
-// Cases SS-02 and SS-10 in test/cases.
+// Cases SS-02 and SS-10 in test/checks/cases.
 func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 	t.Parallel()
 	o := quickOptions()
@@ -70,7 +70,7 @@ func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 
 // With the feature gate, some versions of Kubernetes do not replace a broken pod even with
 // the policy Parallel. etcdroll deletes it, and then replaces the other pods one by one.
-// Case SS-09 in test/cases.
+// Case SS-09 in test/checks/cases.
 func TestABrokenTemplateUnderParallelIsFixed(t *testing.T) {
 	t.Parallel()
 	o := optionsWithQuickHalt()

@@ -18,7 +18,7 @@ import (
 )
 
 // The function dies after every second call, which is mostly the creation or the deletion of a Job.
-// Cases SS-42 and SS-44 in test/cases.
+// Cases SS-42 and SS-44 in test/checks/cases.
 func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
 	if shared.AuditLog == "" {
 		t.Skip("the audit log of this cluster cannot be read")

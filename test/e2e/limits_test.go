@@ -7,17 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/abuse/unfinished"
+	"github.com/etcdroll/etcdroll/test/checks/abuse/unfinished"
 	"github.com/etcdroll/etcdroll/test/e2e/audit"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 	"github.com/etcdroll/etcdroll/test/e2e/relay"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // The first event of the rollout arrives a thousand times at once at etcdroll's function. The
 // function must not read the StatefulSet much more often than in a normal rollout.
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestAFloodOfEventsCausesFewReconciliations(t *testing.T) {
 	t.Parallel()
 	if shared.AuditLog == "" {
@@ -64,7 +64,7 @@ func TestAFloodOfEventsCausesFewReconciliations(t *testing.T) {
 // Clients send 1,500 requests to each of etcdroll's two programs and never finish them. Both programs
 // must still answer the kubelet and Prometheus, and process events. Their memory must stay far
 // below the limit of their containers.
-// Case KN-15 in test/cases.
+// Case KN-15 in test/checks/cases.
 func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())

@@ -14,7 +14,7 @@ import (
 
 // The old pool is gone before the template for the new one arrives. The ready timeout is longer than the test waits, so
 // no repair can be what moves the member.
-// Case SS-51 in test/cases.
+// Case SS-51 in test/checks/cases.
 func TestAMemberWhosePoolIsGoneGetsTheNewOneAfterItsRehearsal(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)

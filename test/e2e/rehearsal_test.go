@@ -42,7 +42,7 @@ func withVolume(source corev1.VolumeSource) func(*corev1.PodTemplateSpec) {
 	}
 }
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestARehearsalKeepsBadTemplatesFromEveryMember(t *testing.T) {
 	t.Parallel()
 	o := quickOptions()

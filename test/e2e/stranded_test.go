@@ -11,7 +11,7 @@ import (
 
 // Packets between the two followers are dropped, and etcd still reports them as connected. Whichever of them
 // becomes the leader, the other one and its clients have none.
-// Case ET-44 in test/cases.
+// Case ET-44 in test/checks/cases.
 func TestAMoveThatStrandsAFollowerIsUndone(t *testing.T) {
 	t.Parallel()
 	if !shared.OnNodes() {

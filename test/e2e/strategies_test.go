@@ -46,7 +46,7 @@ func TestOnDeleteTakesTheLeaderLast(t *testing.T) {
 
 // A newer template fixes the broken one. etcdroll replaces the broken pod first, and then
 // the others. No person has to do anything else.
-// Case SS-01 in test/cases.
+// Case SS-01 in test/checks/cases.
 func TestABrokenTemplateIsFixedByANewOne(t *testing.T) {
 	t.Parallel()
 	newTestbed(t, optionsWithQuickHalt()).breakAndFixWithNewTemplate()

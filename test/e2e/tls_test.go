@@ -15,7 +15,7 @@ import (
 
 // The members require client certificates. The certificate is replaced during the rollout,
 // and etcdroll uses the new one for its next step, without a restart.
-// Case ET-34 in test/cases.
+// Case ET-34 in test/checks/cases.
 func TestACertificateIsReplacedDuringARollout(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)
@@ -55,7 +55,7 @@ func (s *testbed) checkSecretReadSince(from time.Time) {
 
 // A key is missing in the Secret that config.yaml names. The message says which one. After
 // the key is added, the rollout continues by itself.
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestAMissingKeyInTheSecretIsNamed(t *testing.T) {
 	t.Parallel()
 	s := emptyTestbed(t)

@@ -19,7 +19,7 @@ func fromVersion(version string) etcdset.Options {
 // An upgrade that skips a minor version is refused before the first pod is replaced. Two
 // upgrades, one minor version after the other, work. Between them, every member must write
 // a snapshot, because 3.7 crashes when it finds log entries of 3.5 (docs/operations.md).
-// Case ET-27 in test/cases.
+// Case ET-27 in test/checks/cases.
 func TestAnUpgradeThatSkipsAMinorVersionIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, fromVersion("3.5.35"))
@@ -42,7 +42,7 @@ func TestAnUpgradeThatSkipsAMinorVersionIsRefused(t *testing.T) {
 
 // The next minor version requires a newer patch version. The message says which one, and
 // the upgrade to it works.
-// Case ET-25 in test/cases.
+// Case ET-25 in test/checks/cases.
 func TestAnOldPatchVersionCannotBecomeTheNextMinor(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, fromVersion("3.5.24"))
@@ -59,7 +59,7 @@ func TestAnOldPatchVersionCannotBecomeTheNextMinor(t *testing.T) {
 
 // A downgrade is refused until a person has enabled it in etcd. Then the rollout continues
 // by itself.
-// Case ET-28 in test/cases.
+// Case ET-28 in test/checks/cases.
 func TestADowngradeMustBeEnabledFirst(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, fromVersion("3.6.16"))

@@ -54,7 +54,7 @@ func (s *testbed) manifestInGit(change func(*appsv1.StatefulSet)) *appsv1.Statef
 
 // The manifest in Git has no partition, as the documents recommend before Flux 2.9. So Flux does not disturb
 // the rollout, even if it applies the manifest every second.
-// Case GO-01 in test/cases.
+// Case GO-01 in test/checks/cases.
 func TestFluxReappliesWithoutPartition(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())
@@ -79,7 +79,7 @@ func TestFluxReappliesWithoutPartition(t *testing.T) {
 // 3 seconds, even while a pod is being replaced. Some pods may need several attempts. After
 // three failed attempts, the rollout halts and names kustomize-controller. The test then stops
 // Flux and resumes the rollout.
-// Case GO-01 in test/cases.
+// Case GO-01 in test/checks/cases.
 func TestFluxPutsPartitionBackEveryFewSeconds(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, quickOptions())

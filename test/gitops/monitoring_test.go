@@ -55,7 +55,7 @@ func TestPrometheusAnswersEveryQueryOfTheDashboard(t *testing.T) {
 // access.
 func prometheusProgram(t *testing.T) string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "../monitoring/promtool.sh").Output()
+	out, err := exec.CommandContext(t.Context(), "../checks/monitoring/promtool.sh").Output()
 	if err != nil {
 		t.Skipf("there is no Prometheus: %v", err)
 	}

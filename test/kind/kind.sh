@@ -76,7 +76,7 @@ suite() {
   [[ $(docker info --format '{{.SecurityOptions}}') != *rootless* ]] || user=0:0 # there, root is the user
   version=$(go env GOVERSION | sed -E 's/^go([0-9.]+).*/\1/')
   go mod download
-  go -C test/docs/etcdtools mod download
+  go -C test/checks/docs/etcdtools mod download
   mkdir -p "$work/tmp"
   docker cp "$node:/usr/bin/kubectl" "$work/kubectl" >/dev/null
   echo "nameserver $(kubectl -n kube-system get service kube-dns -o 'jsonpath={.spec.clusterIP}')" >"$work/resolv.conf"

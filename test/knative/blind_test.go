@@ -24,7 +24,7 @@ func withoutProbe(o *etcdset.Options) {
 }
 
 // etcd is in a service mesh with strict mutual TLS, and etcdroll is not.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	t.Parallel()
 	if *servingOnly {
@@ -72,7 +72,7 @@ func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 }
 
 // The installation has never listed the Secret, so the function has never seen a member.
-// Case SS-52 in test/cases.
+// Case SS-52 in test/checks/cases.
 func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
 	needsEventing(t)
 	authenticate(t, true)

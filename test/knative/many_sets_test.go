@@ -9,7 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/knative/ingress"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 func TestEightSetsChangeTogetherWithoutABroker(t *testing.T) {
@@ -20,7 +20,7 @@ func TestEightSetsChangeTogetherWithoutABroker(t *testing.T) {
 	rollEightSets(t, "knative")
 }
 
-// Case KN-04 in test/cases.
+// Case KN-04 in test/checks/cases.
 func TestEightSetsChangeTogetherBehindABroker(t *testing.T) {
 	needsEventing(t)
 	authenticate(t, true)

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
-// Cases PU-02 and PU-03 in test/cases.
+// Cases PU-02 and PU-03 in test/checks/cases.
 func TestPulumiWaitsForTheRollout(t *testing.T) {
 	inBothModes(t, func(p *project) {
 		p.writeProgram("one")
@@ -130,7 +130,7 @@ func (c *command) interrupt(signal syscall.Signal) {
 
 // Pulumi applies another template while the StatefulSet is not locked: Kubernetes may replace a pod, and etcdroll's function
 // does not run.
-// Case PU-07 in test/cases.
+// Case PU-07 in test/checks/cases.
 func TestAnUpdateDuringARollout(t *testing.T) {
 	inBothModes(t, func(p *project) {
 		p.writeProgram("one")

@@ -14,7 +14,7 @@ import (
 )
 
 // A program in YAML cannot use the npm package. Pulumi waits for the annotation that the README shows.
-// Cases PU-02 and PU-03 in test/cases.
+// Cases PU-02 and PU-03 in test/checks/cases.
 func TestAProgramInYAMLWaitsForTheRollout(t *testing.T) {
 	inBothModes(t, func(p *project) {
 		p.writeYAMLProgram("one")

@@ -15,7 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 	"github.com/etcdroll/etcdroll/test/scale/fakefunction"
 	"github.com/etcdroll/etcdroll/test/scale/fleet"
 	"github.com/etcdroll/etcdroll/test/scale/rollouts"

@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/fn/lastcheck"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

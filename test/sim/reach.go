@@ -30,7 +30,7 @@ var unreachableBecause = map[string]string{
 
 const noMemory = "the trigger of the simulation remembers no annotations; pkg/trigger and pkg/roll test that"
 
-const noClaims = "the simulation has no claims; pkg/roll and internal/advice/deletion test them"
+const noClaims = "the simulation has no claims; pkg/roll and internal/deletion test them"
 
 // tooRare is reached by about one walk in 20,000, because a member of the simulation reaches all others or none.
 // test/e2e separates two.

@@ -168,7 +168,7 @@ func (r *repair) hasUncuredPod() bool {
 	return false
 }
 
-// Case SS-32 in test/cases.
+// Case SS-32 in test/checks/cases.
 func TestARepairedPodThatIsDeletedKeepsTheNewTemplate(t *testing.T) {
 	deletions := 0
 	for seed := uint64(firstRepairSeed); seed < firstRepairSeed+150 && !t.Failed(); seed++ {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // Argument is one word of a command line, or a flag and the next word, which may be its value. Leaving one out does not

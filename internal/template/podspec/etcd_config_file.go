@@ -8,9 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // configFileSettings returns the settings in the text of etcd's configuration file, by the

@@ -8,8 +8,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/release"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // AsTemplate returns the StatefulSet as if this pod were its template. So the pods show the older revisions, and

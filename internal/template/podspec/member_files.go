@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // Files says where the database and the WAL of a member end up, whatever their paths in the container are.

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // scriptIdentity is what the owner accepts with a digest. It has only texts as they were written, and nothing that

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // The limits for all command lines of one pod.

@@ -14,7 +14,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // risksAtStart lists the scripts that would remove the member from the cluster, or delete its data, whenever the pod

@@ -12,7 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // RiskOfPod lists how a running pod would remove its member from the cluster, or delete its data,

@@ -11,10 +11,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
-// Case ET-26 in test/cases.
+// Case ET-26 in test/checks/cases.
 func TestTheTemplateShowsDataVersionQuotaAndFlags(t *testing.T) {
 	set := etcdSet(3)
 	c := &set.Spec.Template.Spec.Containers[0]
@@ -35,7 +35,7 @@ func TestTheTemplateShowsDataVersionQuotaAndFlags(t *testing.T) {
 
 // The persistent volume is mounted at /var/lib/etcd. Without --data-dir, etcd uses its working
 // directory, which etcdroll knows only for well-known images.
-// Case ET-06 in test/cases.
+// Case ET-06 in test/checks/cases.
 func TestDataThatARestartLosesIsNotPersistent(t *testing.T) {
 	volume := func(source corev1.VolumeSource) func(*appsv1.StatefulSet) {
 		return func(s *appsv1.StatefulSet) {
@@ -354,7 +354,7 @@ func TestANegativeQuotaMeansNoLimit(t *testing.T) {
 	}
 }
 
-// Case ET-22 in test/cases.
+// Case ET-22 in test/checks/cases.
 func TestTheGracePeriodHasTheDefaultOfKubernetes(t *testing.T) {
 	set := etcdSet(3)
 	set.Spec.Template.Spec.TerminationGracePeriodSeconds = nil

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // The pod leaves out fields that Pod Security forbids, such as hostPath. Only admission knows the level of the namespace.

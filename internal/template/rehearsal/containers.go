@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // PullOnly is a program that no image can have. The kubelet pulls the image and resolves the variables before it finds

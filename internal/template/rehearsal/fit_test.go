@@ -172,7 +172,7 @@ func TestALimitThatOnlyTheRehearsalHasRefusesNothing(t *testing.T) {
 	}
 }
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestEvidenceThatTheMemberWouldGetNoPodBlocks(t *testing.T) {
 	const sidecar = `initContainers: [{name: side, image: side, resources: {requests: {memory: 8Mi}}}]`
 	for says, n := range map[string]namespace{
@@ -204,7 +204,7 @@ func TestAQuotaMayStillCountThePodOfTheJobBefore(t *testing.T) {
 	}
 }
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestAPolicyAgainstTheNewTemplateBlocks(t *testing.T) {
 	const hostPath = `volumes: [{name: logs, hostPath: {path: /}}]`
 	hasNewImage := func(c corev1.Container) bool { return strings.HasPrefix(c.Image, "new") }

@@ -4,7 +4,7 @@ import "testing"
 
 const etcdAndSidecar = `{containers: [{name: etcd, image: main, command: [etcd]}, {name: side, image: old.example/side}]}`
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestANewPolicyAgainstAnUnchangedSidecarBlocks(t *testing.T) {
 	const refusal = `{involvedObject: {uid: job}, reason: FailedCreate,
 		message: "admission webhook p.example denied the request: old.example/side is foreign"}`

@@ -8,7 +8,7 @@ import (
 )
 
 // The tag now names an image without a shell. The member still runs the earlier image.
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestAMovedTagIsNotItsOwnControl(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	for _, test := range []struct {

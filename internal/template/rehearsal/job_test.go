@@ -64,7 +64,7 @@ func checkNotChecked(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestOnlyCertainFlagsAreTried(t *testing.T) {
 	const podIP = `{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}`
 	for name, c := range map[string]struct{ container, want, notChecked string }{
@@ -100,7 +100,7 @@ func TestOnlyCertainFlagsAreTried(t *testing.T) {
 	}
 }
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestEachImageAndObjectOfTheTemplateIsTried(t *testing.T) {
 	spec, notChecked := JobSpec(factsOf(t, `{serviceAccountName: account, hostNetwork: true, imagePullSecrets: [{name: pull}],
 		initContainers: [{name: etcd-flags, image: side, restartPolicy: Always, command: [run], envFrom: [{secretRef: {name: env}}]}],

@@ -47,7 +47,7 @@ func checkJudge(t *testing.T, job *batchv1.Job, pods []corev1.Pod, events string
 	}
 }
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestThePodShowsTheResult(t *testing.T) {
 	const (
 		accepted = `{terminated: {exitCode: 0}}`

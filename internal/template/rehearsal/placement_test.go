@@ -130,7 +130,7 @@ func TestALabelThatKubernetesSetsWinsOverTheTemplate(t *testing.T) {
 	}
 }
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestGrowthCountsOnlyOnTheMembersNode(t *testing.T) {
 	const affinity = "2 node(s) didn't match Pod's node affinity/selector"
 	type attempt struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestOnlyAContainerThatCannotStartIsUnconfined(t *testing.T) {
 	for setting, word := range map[string]string{
 		`seccompProfile: {type: Unconfined}`:  "Unconfined",

@@ -109,7 +109,7 @@ func checkOnlyFields(t *rapid.T, object any, allowed string) {
 	}
 }
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestThePodNeverMountsData(t *testing.T) {
 	forAnyPod(t, func(t *rapid.T, pod corev1.PodTemplateSpec) {
 		for _, v := range pod.Spec.Volumes {
@@ -118,7 +118,7 @@ func TestThePodNeverMountsData(t *testing.T) {
 	})
 }
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestThePodRunsNoScriptAndNoMember(t *testing.T) {
 	forAnyPod(t, func(t *rapid.T, pod corev1.PodTemplateSpec) {
 		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
@@ -192,7 +192,7 @@ func TestThePodCannotDisturbTheCluster(t *testing.T) {
 	})
 }
 
-// A Service or budget may select by any of the template's labels. Case SS-46 in test/cases.
+// A Service or budget may select by any of the template's labels. Case SS-46 in test/checks/cases.
 func TestThePodMatchesNoServiceOrBudget(t *testing.T) {
 	forAnyPod(t, func(t *rapid.T, pod corev1.PodTemplateSpec) {
 		if len(pod.Labels) > 0 {

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestOnlyWhatNothingElseProvesGetsAContainerThatCannotStart(t *testing.T) {
 	const (
 		tls     = `volumeMounts: [{name: tls, mountPath: /tls}]`

@@ -73,7 +73,7 @@ func evidenceOf(t *testing.T, job *batchv1.Job, happens string) Evidence {
 }
 
 // Each story names the Jobs by their image, or as "flags" if etcd does not start in them, and says what happens there.
-// Case SS-45 in test/cases.
+// Case SS-45 in test/checks/cases.
 func TestTheOldTemplateIsTheControl(t *testing.T) {
 	plain := changed(t, `env: [{name: PASSWORD, value: hunter2}]`)
 	fromMap := changed(t, `envFrom: [{configMapRef: {name: env}}]`)
@@ -151,7 +151,7 @@ func TestWhatTheTrialCannotTryIsListed(t *testing.T) {
 	}
 }
 
-// Case SS-46 in test/cases.
+// Case SS-46 in test/checks/cases.
 func TestTheScratchEtcdKnowsNoPeerAndNoPortOfTheMember(t *testing.T) {
 	const file = `{Initial-Cluster: "a=http://real:2380", discovery-config: {discovery-endpoints: [real]}, data-dir: /real,
 		listen-client-urls: "http://0.0.0.0:2379", snapshot-count: 8589934592}`

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/release/etcdflags"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )

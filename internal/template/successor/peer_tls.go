@@ -10,7 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
+	"github.com/etcdroll/etcdroll/internal/template/script"
 )
 
 // file is a file that a flag of etcd names.

@@ -3,7 +3,7 @@ package successor
 import (
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/release"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 

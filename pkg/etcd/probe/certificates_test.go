@@ -28,7 +28,7 @@ func newFakeMemberWithCertificate(t *testing.T, ca authority, certificate tls.Ce
 
 // The certificate contains the DNS name of the pod, but not its address, to which the probe
 // connects.
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestCertificateIsCheckedAgainstTheNameNotTheAddress(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	e := newFakeMemberWithCertificate(t, ca, ca.issue(t, "etcd", inOneHour(), podDNSName))
@@ -42,7 +42,7 @@ func TestCertificateIsCheckedAgainstTheNameNotTheAddress(t *testing.T) {
 	}
 }
 
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestCertificateProblemsAreExplained(t *testing.T) {
 	ca, otherCA := newAuthority(t, "ca"), newAuthority(t, "other ca")
 	validMember, validClient := ca.issue(t, "etcd", inOneHour(), podDNSName), ca.issue(t, "ops", inOneHour())
@@ -90,7 +90,7 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 	}
 }
 
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestMissingOrUnexpectedTLSIsExplained(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	plain := endpointsOf(newFakeMembers(t, 1))[0]
@@ -138,7 +138,7 @@ func closesAtOnce(t *testing.T) string {
 }
 
 // One Prober is used for a long time, and the certificates change meanwhile.
-// Case ET-34 in test/cases.
+// Case ET-34 in test/checks/cases.
 func TestNextProbeUsesTheCertificateOfTheMoment(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	e := newFakeMemberWithCertificate(t, ca, ca.issue(t, "etcd", inOneHour(), podDNSName))
@@ -160,7 +160,7 @@ func TestNextProbeUsesTheCertificateOfTheMoment(t *testing.T) {
 
 // The server refuses a client without a certificate: it sends an alert and closes the
 // connection. The client then writes, which fails. It must still find the alert.
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestRefusedCertificateIsReportedAlsoWhenAWriteFailsFirst(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -86,7 +86,7 @@ func (c *hashingCluster) start(t *testing.T) (endpoints []etcd.Endpoint) {
 	return endpoints
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestMembersHashOneAfterAnotherAtOneRevision(t *testing.T) {
 	compactsOnce := func(c *hashingCluster) error {
 		c.revisions, c.compacted = []int64{95, 95, 95}, 92

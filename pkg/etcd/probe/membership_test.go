@@ -12,7 +12,7 @@ import (
 )
 
 // Member 2 reports itself as the leader of a newer term. The others still report member 0.
-// Case ET-04 in test/cases.
+// Case ET-04 in test/checks/cases.
 func TestDifferentLeadersFailTheGates(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[2].status.Leader, fakes[2].status.RaftTerm = fakeMemberID(2), 8
@@ -23,7 +23,7 @@ func TestDifferentLeadersFailTheGates(t *testing.T) {
 	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 1}), guard.LeaderAgreed, guard.CaughtUp)
 }
 
-// Case ET-04 in test/cases.
+// Case ET-04 in test/checks/cases.
 func TestDifferentClusterIDFailsTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Header.ClusterId = 1
@@ -35,7 +35,7 @@ func TestDifferentClusterIDFailsTheGate(t *testing.T) {
 
 // The member list has a fourth voter without a name. So a quorum is three, and without the
 // pod to replace only two are left.
-// Case ET-07 in test/cases.
+// Case ET-07 in test/checks/cases.
 func TestMemberThatNeverStartedFailsTheGates(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	peers := slices.Concat(fakes[0].peers, []*pb.Member{{ID: 0x4d}})
@@ -49,7 +49,7 @@ func TestMemberThatNeverStartedFailsTheGates(t *testing.T) {
 }
 
 // Member 1 lists another learner, and member 2 says that it is a learner itself.
-// Case ET-24 in test/cases.
+// Case ET-24 in test/checks/cases.
 func TestLearnerInOneMemberListFailsTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].peers = slices.Concat(fakes[0].peers, []*pb.Member{{ID: 5, Name: "extra", IsLearner: true}})
@@ -62,7 +62,7 @@ func TestLearnerInOneMemberListFailsTheGate(t *testing.T) {
 
 // After an upgrade to etcd 3.6, a removed member can appear again, here only in the list of member 2. Member 1
 // lists the right members in another order, which does not matter.
-// Case ET-25 in test/cases.
+// Case ET-25 in test/checks/cases.
 func TestRemovedMemberInOneMemberListFailsTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[2].peers = slices.Concat(fakes[0].peers, []*pb.Member{{ID: 5, Name: "removed"}})
@@ -76,7 +76,7 @@ func TestRemovedMemberInOneMemberListFailsTheGate(t *testing.T) {
 }
 
 // The new template runs etcd 3.6.16.
-// Case ET-27 in test/cases.
+// Case ET-27 in test/checks/cases.
 func TestVersionComesFromTheMembers(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	for i, v := range []string{"3.4.30", "3.4.30", "3.4.31"} {

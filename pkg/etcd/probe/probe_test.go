@@ -69,7 +69,7 @@ func TestPodWithoutAddressIsNotAsked(t *testing.T) {
 }
 
 // Member 2 becomes the leader during the probe. The result must show this.
-// Case ET-21 in test/cases.
+// Case ET-21 in test/checks/cases.
 func TestResultHasTheLeaderOfTheLastStatus(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	for _, f := range fakes {
@@ -118,7 +118,7 @@ func TestAnotherMemberBehindTheSameAddressIsNotReached(t *testing.T) {
 }
 
 // The member list contains wrong URLs. The probe must use only the addresses of the pods.
-// Case ET-09 in test/cases.
+// Case ET-09 in test/checks/cases.
 func TestAdvertisedAddressesAreNeverDialled(t *testing.T) {
 	wrongMember := newFakeMembers(t, 1)[0]
 	fakes := newFakeMembers(t, 3)
@@ -133,7 +133,7 @@ func TestAdvertisedAddressesAreNeverDialled(t *testing.T) {
 	}
 }
 
-// Case ET-30 in test/cases.
+// Case ET-30 in test/checks/cases.
 func TestLargeIDsAreNotRoundedInJSON(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	r := probeFakes(t, fakes)

@@ -13,7 +13,7 @@ import (
 )
 
 // Member 2 is three entries behind the leader, and applies one more before each Status.
-// Case ET-18 in test/cases.
+// Case ET-18 in test/checks/cases.
 func TestMemberThatCatchesUpInTimePasses(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[2].onStatus = func(n int, s *pb.StatusResponse) {
@@ -31,7 +31,7 @@ func TestMemberThatCatchesUpInTimePasses(t *testing.T) {
 
 // The leader always has new entries. So members need to reach only the commit index of its
 // first Status. Otherwise a busy cluster would never pass.
-// Case ET-18 in test/cases.
+// Case ET-18 in test/checks/cases.
 func TestMembersNeedToReachOnlyTheFirstCommitIndex(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	for _, f := range fakes {
@@ -47,7 +47,7 @@ func TestMembersNeedToReachOnlyTheFirstCommitIndex(t *testing.T) {
 	wantAllPass(t, judge(r, snapshot.Plan{Pod: 2}))
 }
 
-// Case ET-18 in test/cases.
+// Case ET-18 in test/checks/cases.
 func TestMemberThatStaysBehindFails(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[2].status.RaftAppliedIndex = fakeRaftIndex - 3
@@ -77,7 +77,7 @@ func TestTheProgressOfOldMembersIsKnown(t *testing.T) {
 }
 
 // Member 2 applies entries, but is still far behind at the end of the probe.
-// Case ET-19 in test/cases.
+// Case ET-19 in test/checks/cases.
 func TestAMemberThatIsStillFarBehindFailsDespiteItsProgress(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[2].onStatus = func(n int, s *pb.StatusResponse) { s.RaftAppliedIndex = 100 + uint64(n) }
@@ -91,7 +91,7 @@ func TestAMemberThatIsStillFarBehindFailsDespiteItsProgress(t *testing.T) {
 
 // Waiting only makes sense for a member that can catch up in time. A member that is more than MaxLag entries
 // behind is asked only at the beginning and at the end of the probe.
-// Case ET-18 in test/cases.
+// Case ET-18 in test/checks/cases.
 func TestNoWaitForAMemberThatIsFarBehind(t *testing.T) {
 	p := newPatientProber()
 	p.MaxLag, p.CatchUpWindow = 10, 30*time.Second
@@ -110,7 +110,7 @@ func TestNoWaitForAMemberThatIsFarBehind(t *testing.T) {
 
 // All members have applied the same number of entries. If their revisions differ, their
 // contents differ.
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestDifferentRevisionsAtTheSameIndexFailTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Header.Revision = 499
@@ -123,7 +123,7 @@ func TestDifferentRevisionsAtTheSameIndexFailTheGate(t *testing.T) {
 // A member reads its applied index and its revision one after the other. Under load, an entry can be applied in
 // between, and the revision then seems to differ from that of other members. So the gate fails only if it differs
 // at the beginning and also at the end of the probe.
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestADifferenceAtOnlyOneTimePassesTheGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].onStatus = func(n int, s *pb.StatusResponse) { s.Header.Revision = 498 + min(int64(n), 2) } // 499, then 500
@@ -134,7 +134,7 @@ func TestADifferenceAtOnlyOneTimePassesTheGate(t *testing.T) {
 	}
 }
 
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestAnAlarmFailsItsGate(t *testing.T) {
 	member := snapshot.ID(fakeMemberID(1))
 	for _, c := range []struct {
@@ -165,7 +165,7 @@ func TestAnAlarmFailsItsGate(t *testing.T) {
 	}
 }
 
-// Case ET-14 in test/cases.
+// Case ET-14 in test/checks/cases.
 func TestAlarmsAreReadButNeverChanged(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[0].alarms = []*pb.AlarmMember{{MemberID: fakeMemberID(1), Alarm: pb.AlarmType_NOSPACE}}

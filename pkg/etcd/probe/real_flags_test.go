@@ -16,7 +16,7 @@ import (
 var flagsOf34 = []string{"debug", "experimental-backend-bbolt-freelist-type", "log-output", "log-package-levels", "next-cluster-version-compatible"}
 
 // Each flag that an older etcd has, a newer one must reject if and only if the gate TemplateSafe says so.
-// Case ET-26 in test/cases.
+// Case ET-26 in test/checks/cases.
 func TestRealProgramsRejectExactlyTheRemovedFlags(t *testing.T) {
 	versions, paths := etcdBinaries(t)
 	slices.SortFunc(versions, func(a, b string) int {

@@ -64,7 +64,7 @@ func (c *realCluster) decideAgainAndAgain(t *testing.T, probes int) (interruptio
 	return interruptions, suspicions, confirmations
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestRealHealthyMembersUnderLoadShowNoDifference(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil)
 	c.waitUntilHealthy(t, etcd.Credentials{})
@@ -74,7 +74,7 @@ func TestRealHealthyMembersUnderLoadShowNoDifference(t *testing.T) {
 	}
 }
 
-// Case ET-16 in test/cases.
+// Case ET-16 in test/checks/cases.
 func TestRealLostWritesUnderLoadStopNoMember(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil)
 	if r := c.waitUntilHealthy(t, etcd.Credentials{}); leaderOf(t, r) == 1 {

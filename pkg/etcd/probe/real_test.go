@@ -105,7 +105,7 @@ func TestRealMoveLeaderIsSeenByEveryMember(t *testing.T) {
 
 // The process of the new leader is stopped, so the move times out. When the process runs again, it may still
 // become the leader, or the old leader may stay.
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestRealLeaderIsUncertainAfterAMoveTimesOut(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil)
 	before := c.waitUntilHealthy(t, etcd.Credentials{})
@@ -130,7 +130,7 @@ func TestRealLeaderIsUncertainAfterAMoveTimesOut(t *testing.T) {
 	}
 }
 
-// Case ET-10 in test/cases.
+// Case ET-10 in test/checks/cases.
 func TestRealStoppedMemberIsNamedInTime(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil)
 	leader := leaderOf(t, c.waitUntilHealthy(t, etcd.Credentials{}))
@@ -157,7 +157,7 @@ func TestRealStoppedMemberIsNamedInTime(t *testing.T) {
 
 // The test adds a learner, and later a voter, but starts neither. Only the voter counts for the quorum: three of
 // four voters are then needed, so no other member may stop.
-// Case ET-07 in test/cases.
+// Case ET-07 in test/checks/cases.
 func TestRealAddedMembersFailTheGates(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil)
 	c.waitUntilHealthy(t, etcd.Credentials{})
@@ -180,7 +180,7 @@ func TestRealAddedMembersFailTheGates(t *testing.T) {
 	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 0}, withoutUpgrade(r)), guard.MembershipMatches, guard.QuorumRemains)
 }
 
-// Case ET-13 in test/cases.
+// Case ET-13 in test/checks/cases.
 func TestRealFullMemberRaisesTheAlarm(t *testing.T) {
 	c := startCluster(t, threeTimes(etcdBinary(t, "v3.6")), nil, "--quota-backend-bytes", "1048576")
 	c.waitUntilHealthy(t, etcd.Credentials{})

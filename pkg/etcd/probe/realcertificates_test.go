@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 )
 
-// Case ET-35 in test/cases.
+// Case ET-35 in test/checks/cases.
 func TestRealCertificateProblemsAreExplained(t *testing.T) {
 	binary := etcdBinary(t, "v3.6")
 	ca, otherCA := newAuthority(t, "ca"), newAuthority(t, "other ca")

@@ -45,7 +45,7 @@ var documentedCalls = []struct {
 	}},
 }
 
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestRealPermissionsAreAsDocumented(t *testing.T) {
 	versions, paths := etcdBinaries(t)
 	text, err := os.ReadFile(rightsDocument)
@@ -177,7 +177,7 @@ func (c *realCluster) checkMovesByUser(t *testing.T, r etcd.Reading) {
 
 // During an upgrade from 3.5.24 to 3.5.35, the old members still answer Status without a login, and the new one
 // does not. All of them refuse the other calls.
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestRealPatchVersionsNeedDifferentPermissions(t *testing.T) {
 	old, new := etcdBinary(t, "v3.5.24"), etcdBinary(t, "v3.5.35")
 	c := startCluster(t, []string{old, old, new}, nil, "--bcrypt-cost", "4")

@@ -31,7 +31,7 @@ func enableFakeAuth(fakes []*fakeMember) {
 }
 
 // Member 2 runs another patch version of etcd, in which Status needs a permission.
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestAMemberThatDeniesStatusCountsAsUnreachable(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	enableFakeAuth(fakes)
@@ -47,7 +47,7 @@ func TestAMemberThatDeniesStatusCountsAsUnreachable(t *testing.T) {
 	wantFinding(t, v.Get(guard.MembersReachable), []int{2}, "etcd-2", m.Detail)
 }
 
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestDeniedCallIsNamed(t *testing.T) {
 	for call, gate := range map[string]snapshot.Gate{"MemberList": guard.MembershipMatches, "AlarmGET": guard.NoAlarms} {
 		fakes := newFakeMembers(t, 3)
@@ -70,7 +70,7 @@ func TestDeniedCallIsNamed(t *testing.T) {
 }
 
 // Members from 3.5.28 on answer Status only after a login, so the first call of Status fails.
-// Case ET-31 in test/cases.
+// Case ET-31 in test/checks/cases.
 func TestStatusIsRepeatedAfterTheLogin(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	enableFakeAuth(fakes)
@@ -95,7 +95,7 @@ func TestStatusIsRepeatedAfterTheLogin(t *testing.T) {
 }
 
 // The user may not read the key. But etcd checks this only after the read has reached a quorum.
-// Case ET-32 in test/cases.
+// Case ET-32 in test/checks/cases.
 func TestDeniedReadAfterLoginProvesAQuorum(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	enableFakeAuth(fakes)
@@ -114,7 +114,7 @@ func TestDeniedReadAfterLoginProvesAQuorum(t *testing.T) {
 	}
 }
 
-// Case ET-32 in test/cases.
+// Case ET-32 in test/checks/cases.
 func TestFailedLoginFailsTheRead(t *testing.T) {
 	for name, credentials := range map[string]etcd.Credentials{
 		"wrong password": wrongFakePassword,
@@ -139,7 +139,7 @@ func TestFailedLoginFailsTheRead(t *testing.T) {
 
 // The client certificate belongs to a valid user, but the password is wrong. All calls except
 // the login succeed.
-// Case ET-32 in test/cases.
+// Case ET-32 in test/checks/cases.
 func TestWrongPasswordIsReportedDespiteAValidCertificate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	enableFakeAuth(fakes)
@@ -155,7 +155,7 @@ func TestWrongPasswordIsReportedDespiteAValidCertificate(t *testing.T) {
 	wantOnlyFailed(t, judge(r, snapshot.Plan{Pod: 2}), guard.LinearizableRead, guard.QuorumRemains)
 }
 
-// Case ET-32 in test/cases.
+// Case ET-32 in test/checks/cases.
 func TestRefusedCredentialsFailTheRead(t *testing.T) {
 	for name, err := range map[string]error{
 		"no user":                     rpctypes.ErrGRPCUserEmpty,
@@ -177,7 +177,7 @@ func TestRefusedCredentialsFailTheRead(t *testing.T) {
 // If a user may not read the key, the error "permission denied" still proves that the member reaches a quorum.
 // But without a login, it can also mean that the name in the client certificate is not a user. The error of
 // UserList shows which case it is.
-// Case ET-32 in test/cases.
+// Case ET-32 in test/checks/cases.
 func TestAfterADeniedReadUserListShowsWhetherTheUserExists(t *testing.T) {
 	for name, c := range map[string]struct {
 		userList error

@@ -14,7 +14,7 @@ import (
 // timeForProbe is the time that roll-fn has for a probe, because it must respond to an event soon after.
 const timeForProbe = 8 * time.Second
 
-// Case ET-10 in test/cases.
+// Case ET-10 in test/checks/cases.
 func TestProbeOfSilentMembersEndsInTime(t *testing.T) {
 	t.Parallel()
 	fakes := newFakeMembers(t, 3)
@@ -37,7 +37,7 @@ func TestProbeOfSilentMembersEndsInTime(t *testing.T) {
 }
 
 // The probe asks a silent member at its beginning and at its end.
-// Case ET-10 in test/cases.
+// Case ET-10 in test/checks/cases.
 func TestSecondQuestionToASilentMemberHasAShortTimeout(t *testing.T) {
 	t.Parallel()
 	p := Prober{CallTimeout: 5 * time.Second}
@@ -51,7 +51,7 @@ func TestSecondQuestionToASilentMemberHasAShortTimeout(t *testing.T) {
 }
 
 // Each call takes as long as it can: Status is answered just before its timeout, and the others never.
-// Case ET-10 in test/cases.
+// Case ET-10 in test/checks/cases.
 func TestSlowestPossibleProbeEndsInTime(t *testing.T) {
 	t.Parallel()
 	fakes := newFakeMembers(t, 3)
@@ -73,7 +73,7 @@ func TestSlowestPossibleProbeEndsInTime(t *testing.T) {
 
 // Without a quorum, etcd does not answer these calls. All members are running, and the result
 // must show this.
-// Case ET-11 in test/cases.
+// Case ET-11 in test/checks/cases.
 func TestMembersAnswerWithoutAQuorumButCannotRead(t *testing.T) {
 	t.Parallel()
 	fakes := newFakeMembers(t, 3)

@@ -17,7 +17,7 @@ import (
 )
 
 // The Prober waits long for each answer, so that this test also passes on a busy machine.
-// Case ET-01 in test/cases.
+// Case ET-01 in test/checks/cases.
 func TestMoveLeaderAsksOnlyTheGivenMember(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
@@ -37,7 +37,7 @@ func TestMoveLeaderAsksOnlyTheGivenMember(t *testing.T) {
 }
 
 // The address, certificate and password of the leader may have changed since the last move.
-// Case ET-02 in test/cases.
+// Case ET-02 in test/checks/cases.
 func TestEachLeaderMoveUsesANewConnection(t *testing.T) {
 	fakes := newFakeMembers(t, 1)
 	e := endpointsOf(fakes)[0]
@@ -52,7 +52,7 @@ func TestEachLeaderMoveUsesANewConnection(t *testing.T) {
 	}
 }
 
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 	for name, c := range map[string]struct {
 		change      func(*fakeMember)
@@ -106,7 +106,7 @@ func failedWith(err error, problem snapshot.Problem) bool {
 
 // Without a connection, the leader was certainly not asked to move, and the message names the address. If the
 // connection breaks during the call, the leader may have been asked, so the message is only that of gRPC.
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	fakes := newFakeMembers(t, 1)
 	e := endpointsOf(fakes)[0]
@@ -135,7 +135,7 @@ func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 }
 
 // MoveLeader returns an error, but the members then report the new leader.
-// Case ET-03 in test/cases.
+// Case ET-03 in test/checks/cases.
 func TestLeaderMayHaveMovedDespiteAnError(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)

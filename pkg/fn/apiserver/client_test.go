@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdroll/etcdroll/internal/state/patch"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
 
@@ -70,7 +70,7 @@ func startFake(t *testing.T, answer func(http.ResponseWriter, *http.Request)) (*
 
 const statefulSetJSON = `{"kind":"StatefulSet","apiVersion":"apps/v1","metadata":{"name":"etcd","namespace":"db","resourceVersion":"9","managedFields":[{"manager":"x","fieldsType":"FieldsV1","fieldsV1":{"f:spec":{}}}]},"spec":{"replicas":3}}`
 
-// Cases CG-01 and CG-11 in test/cases.
+// Cases CG-01 and CG-11 in test/checks/cases.
 func TestObjectsAreReadByNameWithoutACache(t *testing.T) {
 	server, client := startFake(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -141,7 +141,7 @@ func TestPatchHasOurFieldManagerAndDoesNotForce(t *testing.T) {
 
 // The API server asks the client to try again after a second. The client may repeat a read, but
 // not a change, because the first request may have arrived.
-// Case CG-02 in test/cases.
+// Case CG-02 in test/checks/cases.
 func TestChangesAreNeverRetried(t *testing.T) {
 	server, client := startFake(t, failWith(http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, "1"))
 	errs := []error{

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/internal/stored/patch"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // forbidWith answers 403 with the message.

@@ -89,7 +89,7 @@ func TestWithoutAReviewEvenAKnownTokenMustRetry(t *testing.T) {
 	}
 }
 
-// Case KN-15 in test/cases.
+// Case KN-15 in test/checks/cases.
 func TestOtherTokensNeitherFloodTheAPIServerNorCrowdOutASender(t *testing.T) {
 	issuer := newIssuer(t)
 	ofSender, other := issuer.validToken(), issuer.newToken(func(c *jwt.Claims) { c.ID = "other" })

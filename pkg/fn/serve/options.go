@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/server"
 )
 
 // Options are the settings from the command line and the environment. The text of each flag

@@ -16,17 +16,17 @@ import (
 
 	"knative.dev/pkg/network/handlers"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/clusterdns"
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/events/otlp"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/otlp"
-	"github.com/etcdroll/etcdroll/pkg/server"
+	"github.com/etcdroll/etcdroll/pkg/observe/clusterdns"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/golden"
+	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
 // noEnv is an environment without variables.
@@ -56,7 +56,7 @@ func TestHelpExplainsEachFlag(t *testing.T) {
 	}
 }
 
-// Case KN-14 in test/cases.
+// Case KN-14 in test/checks/cases.
 func TestWrongSettingsGiveOneLineAndANonZeroExitCode(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string
@@ -187,7 +187,7 @@ func postEvent(t *testing.T, url string) int {
 
 // roll-fn opens its port at once. But Kubernetes must send it no events before it can
 // handle them.
-// Case KN-13 in test/cases.
+// Case KN-13 in test/checks/cases.
 func TestTheFunctionIsReadyOnlyAfterTheAPIServerHasAnswered(t *testing.T) {
 	apiServerReady := make(chan struct{})
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -214,7 +214,7 @@ func TestTheFunctionIsReadyOnlyAfterTheAPIServerHasAnswered(t *testing.T) {
 }
 
 // The process receives the signal to stop while an event waits for the API server.
-// Case KN-12 in test/cases.
+// Case KN-12 in test/checks/cases.
 func TestShutdownWaitsForRequestsUnderWay(t *testing.T) {
 	reading, mayAnswer := make(chan struct{}), make(chan struct{})
 	var once sync.Once

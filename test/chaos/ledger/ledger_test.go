@@ -10,7 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 var update = flag.Bool("update", false, "write the figures into docs/evidence.md and test/chaos/README.md")

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
-	"github.com/etcdroll/etcdroll/test/mutations"
+	"github.com/etcdroll/etcdroll/test/checks/mutations"
 )
 
 // Sabotage removes one safety rule from etcdroll. Several parts of the code can enforce

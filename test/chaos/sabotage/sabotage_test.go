@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
-	"github.com/etcdroll/etcdroll/test/mutations"
+	"github.com/etcdroll/etcdroll/test/checks/mutations"
 )
 
 const root = "../../.."

@@ -27,7 +27,7 @@ var (
 )
 
 // Each chapter begins and ends with a healthy etcd, so -run can select any of them.
-// Case GO-01 in test/cases.
+// Case GO-01 in test/checks/cases.
 func TestArgoCDAndFluxDeployFromGit(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Skip("a test cannot load images into the nodes of this cluster")

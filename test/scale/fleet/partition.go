@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/state/ownership"
+	"github.com/etcdroll/etcdroll/internal/stored/ownership"
 )
 
 // SetPartition changes the partition and annotations as the function does. It fails if the

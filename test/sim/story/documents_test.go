@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 var update = flag.Bool("update", false, "write the exceptions into README.md")

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/fn/lastcheck"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

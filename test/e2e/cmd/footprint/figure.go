@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // Targets for the function.

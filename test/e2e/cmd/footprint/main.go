@@ -12,13 +12,13 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 func main() { cluster.RunProgram(measureAll) }
 
 // measuredPaths are the files that can change the results.
-var measuredPaths = []string{"cmd", "pkg", "config", "go.mod", "Makefile", "test/e2e", "test/measure", "test/nodes", "tools/release"}
+var measuredPaths = []string{"cmd", "pkg", "config", "go.mod", "Makefile", "test/e2e", "test/lib/measure", "test/nodes", "tools/release"}
 
 // measureAll makes one measurement after the other, so that they do not influence each other.
 // It fails if a figure misses its target.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // The names of figures. docs/evidence.md has those of inDocument, and the CSV file has all.

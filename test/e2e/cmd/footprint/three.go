@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 const (

@@ -18,13 +18,13 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 	"github.com/etcdroll/etcdroll/test/scale/fakebroker"
 	"github.com/etcdroll/etcdroll/test/scale/fleet"
 )

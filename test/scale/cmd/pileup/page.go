@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // The targets for each size.

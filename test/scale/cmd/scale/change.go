@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 	"github.com/etcdroll/etcdroll/test/scale/fleet"
 )
 

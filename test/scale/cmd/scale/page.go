@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // targets are the highest values allowed for a number of StatefulSets.

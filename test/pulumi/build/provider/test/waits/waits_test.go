@@ -67,7 +67,7 @@ func check(t *testing.T, expression string, situations []situation) {
 	}
 }
 
-// Cases PU-02, PU-03 and PU-04 in test/cases.
+// Cases PU-02, PU-03 and PU-04 in test/checks/cases.
 func TestThePackageWaitsForTheRevision(t *testing.T) {
 	check(t, documented(t), []situation{
 		{"converged at the revision", "b", map[string]any{revisionKey: "b"}, true},

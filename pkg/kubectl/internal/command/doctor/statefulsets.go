@@ -1,0 +1,149 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/stored/ownership"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// This file has the checks of the StatefulSets themselves.
+
+// wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
+// remove would let the next template restart the members unguarded.
+func wasManaged(set *appsv1.StatefulSet) bool {
+	return set.Annotations[keys.AnnotationPhase] != "" || set.Annotations[keys.AnnotationRollout] != ""
+}
+
+// checkServed reports StatefulSets that have the label of etcdroll, although no installation manages
+// them.
+func (e *examination) checkServed() []check.Finding {
+	var list []check.Finding
+	for _, set := range e.managed {
+		name, in := set.Namespace+"/"+set.Name, e.installations[set.Namespace]
+		watched := in.Settings.Watches(set.Namespace)
+		found := check.Finding{Severity: check.Stop, Code: "NamespaceNotServed",
+			What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace"}
+		switch {
+		case in.Found == snapshot.Yes && watched == snapshot.Yes:
+			continue
+		case in.Found != snapshot.Unknown && watched == snapshot.No:
+			found.Remedy = in.AddNamespace(set.Namespace)
+		case in.Found != snapshot.No:
+			found = e.noRight("see whether etcdroll is installed for " + name)
+		case set.Namespace == e.Namespace: // checkInstalled has the remedy
+			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
+		case wasManaged(set) && !in.HasObjects: // etcdroll was uninstalled
+			found.Remedy = "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces
+			found.Commands = []string{e.Flags.PluginCommand("remove", set.Namespace, set.Name)}
+		default:
+			found.Remedy = "to see how to install or repair it, run: " + e.Flags.DoctorCommand(set.Namespace)
+		}
+		list = append(list, found)
+	}
+	return list
+}
+
+// checkForgotten reports StatefulSets that are locked without the label of etcdroll: the partition prevents
+// Kubernetes from replacing any pod. It also reports those that have lost both.
+func (e *examination) checkForgotten() []check.Finding {
+	var list []check.Finding
+	for _, set := range e.sets {
+		s := plugin.ReadSet(set)
+		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
+		forEtcdroll := plugin.IsMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
+		adopt := e.Flags.PluginCommand("adopt", s.Namespace, s.Name)
+		if ownership.LostLabel(set) && !s.LockedByPartition() {
+			list = append(list, check.Finding{Severity: check.Warn, Code: "LabelLost", Commands: []string{adopt},
+				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, keys.LabelManaged),
+				Remedy: "if you want that, run: " + e.Flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
+		}
+		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
+			continue
+		}
+		found := check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged",
+			What:     fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because its partition locks it, and etcdroll does not manage it", s.Namespace, s.Name),
+			Remedy:   "if another tool lowers the partition for its rollouts, retire that tool first. Then let etcdroll manage the StatefulSet, with the command",
+			Commands: []string{adopt}}
+		if wasManaged(set) {
+			found.Remedy = "if it has lost its label by mistake, run: " + adopt + ". Otherwise let Kubernetes update it by itself, with the command"
+			found.Commands = []string{e.Flags.PluginCommand("remove", s.Namespace, s.Name)}
+		}
+		list = append(list, found)
+	}
+	return list
+}
+
+// checkFlux reports labels and annotations of etcdroll that Flux removes with its next apply.
+func (e *examination) checkFlux() []check.Finding {
+	var list []check.Finding
+	for _, set := range e.managed {
+		names := plugin.KeysThatFluxRemoves(set)
+		if len(names) == 0 || !plugin.IsAppliedByFlux(set) {
+			continue
+		}
+		verb := "adopt"
+		if keys.IsPaused(set.Annotations) { // adopt would advise to end the pause
+			verb = "pause"
+		}
+		list = append(list, check.Finding{Severity: check.Stop, Code: "OldFieldManager",
+			What: fmt.Sprintf("Flux removes %s from %s/%s unless Git has them, because the name of their field manager begins with \"kubectl\"",
+				strings.Join(names, ", "), set.Namespace, set.Name),
+			Remedy:   "move them to the field manager " + plugin.FieldManager + " with the command",
+			Commands: []string{e.Flags.PluginCommand(verb, set.Namespace, set.Name)}})
+	}
+	return list
+}
+
+// checkDrains only warns, because a refusal is the installation at work.
+func (e *examination) checkDrains() (list []check.Finding) {
+	for _, set := range e.managed {
+		if r := plugin.RefusedDrain(set, e.Clock()); r != nil {
+			list = append(list, check.Finding{Severity: check.Warn, Code: "DrainRefused",
+				What:   fmt.Sprintf("a drain was refused for %s/%s %s ago: %s", set.Namespace, set.Name, max(0, e.Clock().Sub(r.At)).Truncate(time.Second), r.Why),
+				Remedy: "if this does not end, look at the members: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)})
+		}
+	}
+	return list
+}
+
+// checkLoops passes on the writes that the function has found undone again and again.
+func (e *examination) checkLoops() (list []check.Finding) {
+	for _, set := range e.managed {
+		for _, loop := range observe.Read(set, nil, e.Clock()).Loops() {
+			list = append(list, check.Finding{Severity: check.Warn, Code: "WriteUndone",
+				What: set.Namespace + "/" + set.Name + ": " + loop.What, Remedy: loop.Advice.String()})
+		}
+	}
+	return list
+}
+
+func (e *examination) checkClaims(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
+	found := report.CheckClaimsOf(ctx, e.In(set.Namespace), set)
+	for i := range found {
+		found[i].What = "in " + set.Namespace + "/" + set.Name + ", " + found[i].What
+	}
+	return found
+}
+
+// checkWrites tries an empty write to each managed StatefulSet of the namespace.
+func (e *examination) checkWrites(ctx context.Context) []check.Finding {
+	list := e.installation.TryWrites(ctx, e.managedHere()...)
+	if len(list) > 1 { // then not every write has passed
+		return slices.DeleteFunc(list, func(f check.Finding) bool { return f.Severity == check.Passed })
+	}
+	return list
+}

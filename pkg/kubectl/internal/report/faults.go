@@ -1,0 +1,84 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
+)
+
+// fault is a diagnosis.Finding with a command that can be pasted.
+type fault struct {
+	Subject  string           `json:"subject"`
+	Cause    diagnosis.Cause  `json:"cause"`
+	Evidence string           `json:"evidence"`
+	Remedy   string           `json:"remedy"`
+	Command  string           `json:"command,omitempty"`
+	Risk     diagnosis.Risk   `json:"risk"`
+	Action   diagnosis.Action `json:"action"`
+}
+
+// faults are the findings, in the order in which to deal with them.
+type faults struct{ claims, ofData, troubles, leftOver []diagnosis.Finding }
+
+func (e *Evidence) faultsOf(c diagnosis.Cluster) (found faults) {
+	c.Newcomer = func(r diagnosis.Row) (*diagnosis.Obstacle, string) {
+		next := e.Newcomer(c, r)
+		return next.Obstacle, next.Caution
+	}
+	for _, f := range c.Findings() {
+		if f.Cause != diagnosis.Stray && !e.newMemberFails(c, f) {
+			found.ofData = append(found.ofData, f)
+		} else {
+			found.leftOver = append(found.leftOver, f)
+		}
+	}
+	found.troubles = slices.DeleteFunc(c.Troubles(), func(trouble diagnosis.Finding) bool {
+		return slices.ContainsFunc(found.ofData, func(f diagnosis.Finding) bool { return f.Subject == trouble.Subject })
+	})
+	found.claims = c.DeletedClaims()
+	if len(found.ofData) == 0 {
+		found.leftOver = slices.Concat(c.Hazards(), found.leftOver, e.flagLeft(c))
+	}
+	return found
+}
+
+// addFaults also corrects the health, for which each member that serves has counted as up.
+func (s *Status) addFaults(c diagnosis.Cluster, found faults) {
+	all := slices.Concat(found.ofData, found.troubles, found.claims, found.leftOver)
+	if found.claimsComeFirst() {
+		all = slices.Concat(found.claims, found.ofData, found.troubles, found.leftOver)
+	}
+	for _, f := range all {
+		advice := f.Remedy.For(advice.Subject{Set: c.Set})
+		s.Faults = append(s.Faults, fault{
+			f.Subject, f.Cause, f.Evidence, s.Flags.Advice(advice), s.Flags.Command(advice.Command),
+			f.Remedy.Risk, f.Remedy.Action,
+		})
+	}
+	for _, r := range c.Differing() {
+		s.Healthy, s.Down = false, append(s.Down, r.Name+" has other data")
+		if s.Health.State != writesRefused {
+			s.Health = Health{membersDiffer, "what a client reads depends on the member that it asks"}
+		}
+	}
+}
+
+// newMemberFails says that a replacement only waits for a pod that has a fault of its own, which must be cured first.
+func (e *Evidence) newMemberFails(c diagnosis.Cluster, f diagnosis.Finding) bool {
+	r := lookup.Find(c.Rows, func(r diagnosis.Row) bool { return r.Name == f.Subject })
+	if f.Cause != diagnosis.Unfinished || r.Entry.ID == 0 {
+		return false
+	}
+	hasFault := r.Pod.Trouble != snapshot.NoTrouble && !r.Failure.Kind.IsOfData()
+	return hasFault && e.Newcomer(c, *r).PodJoins
+}
+
+// dataFault comes before all other causes, because their remedies restart members.
+func (d causeFinder) dataFault() cause {
+	return describe(isNotHealthy, d.ofData[:min(1, len(d.ofData))])
+}
+
+func (d causeFinder) leftOvers() cause { return describe(needsAttention, d.leftOver) }

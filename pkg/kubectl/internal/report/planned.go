@@ -1,0 +1,97 @@
+package report
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file says which restart etcdroll has planned. For that pod, diagnosis.Cluster.IsRestarting decides whether there
+// is anything to diagnose. A log is more patient than a person who asks for the status: Calm also keeps quiet about a
+// diagnosis that often ends by itself, such as a missing node.
+
+// plannedRestart is the pod that etcdroll replaces, or whose eviction it has allowed. A pause lets it finish. A function
+// that has died leaves its record behind, so it counts only until the pod should be Ready, plus the grace for a step.
+func plannedRestart(o roll.Observed, grace time.Duration) (index int, found bool) {
+	step, eviction := o.Record.Step, o.Record.Eviction
+	isAllowed := eviction != nil && eviction.AllowedRequest != ""
+	switch {
+	case IsHalted(o):
+		return 0, false
+	case isAllowed && o.Now.Before(roll.EvictionDeadline(*eviction, o.Snapshot)):
+		return eviction.Index, true
+	case step == nil, !IsRolling(o), o.Blocked():
+		return 0, false
+	case step.Kind == rollout.StepMove, step.Kind == rollout.StepAwaitMissingPod:
+		return 0, false
+	}
+	return step.Index, o.Now.Before(roll.ReadyDeadline(o.Record, *step, o.Snapshot).Add(grace))
+}
+
+// restartingPod names the pod of plannedRestart, whose member may still have to join; "" if there is none.
+func restartingPod(o roll.Observed) string {
+	if index, found := plannedRestart(o, o.Limits.HealthTimeout); found {
+		return o.Set.PodName(index)
+	}
+	return ""
+}
+
+// onlyEvicts says that a pod of a converged StatefulSet is being evicted. The record then looks like that of a rollout.
+func onlyEvicts(o roll.Observed) bool {
+	hasReopened := o.Status.Phase == rollout.PhaseConverged && phaseOf(o) == rollout.PhasePending
+	return o.Record.Eviction != nil && isUnchanged(o) && hasReopened
+}
+
+// evictionIsOverdue needs an eviction in the record.
+func (s Status) evictionIsOverdue() bool {
+	return !s.now.Before(roll.EvictionDeadline(*s.observed.Record.Eviction, s.observed.Snapshot))
+}
+
+// partOfARestart are the causes that a sound pod also shows while it stops, waits for a node, or joins its peers.
+var partOfARestart = []diagnosis.Cause{
+	diagnosis.NotCreated, diagnosis.Held, diagnosis.NodeDown, diagnosis.NoNode, diagnosis.VolumeOutOfReach, diagnosis.Busy,
+	diagnosis.Hangs, diagnosis.CutOff, diagnosis.NotFollowing, diagnosis.NotUp,
+}
+
+// RestartsAsPlanned says that a pod is being replaced, that it has not failed, and that nothing else is wrong.
+func (s Status) RestartsAsPlanned() bool {
+	index, found := plannedRestart(s.observed, 0)
+	if !found || s.objects || len(s.Down) > 1 {
+		return false
+	}
+	if len(s.Faults) == 0 {
+		return s.Cause == ""
+	}
+	// An autoscaler adds a node only once the pod is there, so a template is not wrong because none fits yet.
+	waitsForANode := s.observed.Pod(index).Trouble == snapshot.Unschedulable
+	return !slices.ContainsFunc(s.Faults, func(f fault) bool {
+		isNormal := slices.Contains(partOfARestart, f.Cause) || f.Cause == diagnosis.BadTemplate && waitsForANode
+		return f.Subject != s.observed.Set.PodName(index) || !isNormal
+	})
+}
+
+// onlyTheNewPodFails says that each fault is one of the pod of the step, which is not Ready and has time left.
+func (s Status) onlyTheNewPodFails() bool {
+	index, found := plannedRestart(s.observed, 0)
+	if !found || s.Step == nil || s.observed.Pod(index).Ready {
+		return false
+	}
+	return len(s.Faults) > 0 && !slices.ContainsFunc(s.Faults, func(f fault) bool { return f.Subject != s.Step.Pod })
+}
+
+// Calm leaves out the diagnosis of a planned restart. The step still says what the pod waits for.
+func (s Status) Calm() Status {
+	if s.RestartsAsPlanned() {
+		return s.undiagnosed()
+	}
+	return s
+}
+
+func (s Status) undiagnosed() Status {
+	s.Cause, s.Advice, s.LastResort, s.Faults = "", "", "", nil
+	return s
+}
