@@ -28,7 +28,7 @@ WITH_NPM := "$(CURDIR)/test/with.sh" npm
 
 # Packages and modules are discovered: test-product or test-tooling runs each one that needs no cluster, and test-e2e the others.
 # These are left out, because they have a target of their own.
-OWN_TARGET := $(addprefix ./test/,charts differential gitops gitops/controllers knative knative/install mutations nodes pulumi scale sim sim/story) ./tools/release
+OWN_TARGET := $(addprefix ./test/,charts checks/mutations differential gitops gitops/controllers knative knative/install nodes pulumi scale sim sim/story) ./tools/release
 
 .PHONY: help
 help:
@@ -302,7 +302,7 @@ test-npm: npm-modules # The npm package for Pulumi: tsc and unit tests. And the 
 test-pulumi: nodes-programs knative-manifests release-tool test-npm # Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
 	@echo 'test-pulumi: Pulumi and its Kubernetes provider are built first. This takes 40 CPU minutes, unless they are in the cache'
 	go run -C test/pulumi/build . > /dev/null
-	go test -C test/pulumi/build/provider ./test/checks/waits/
+	go test -C test/pulumi/build/provider ./test/waits/
 	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi
 	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi -example
 

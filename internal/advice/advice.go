@@ -1,3 +1,4 @@
+// Package advice is the shape of what etcdroll tells a person to do: a text, and a command that can be pasted.
 package advice
 
 import (

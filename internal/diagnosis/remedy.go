@@ -7,7 +7,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 )
 
-// Remedy is what a person can do. Its command has the placeholders of guard.Advice.
+// Remedy is what a person can do. Its command has the placeholders of advice.Advice.
 type Remedy struct {
 	advice.Advice
 	Action Action

@@ -10,7 +10,7 @@ import (
 // QuorumOnOneNode is the code of the finding, and the reason of the Event.
 const QuorumOnOneNode = "QuorumOnOneNode"
 
-// SharedNode puts guard.Snapshot.NodeWithQuorum into words; both are empty if no node holds the quorum. The order of the
+// SharedNode puts snapshot.Snapshot.NodeWithQuorum into words; both are empty if no node holds the quorum. The order of the
 // remedy matters: with the anti-affinity first, a member would find no node.
 func SharedNode(s snapshot.Snapshot) (what, remedy string) {
 	node := s.NodeWithQuorum()

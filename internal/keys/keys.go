@@ -1,3 +1,4 @@
+// Package keys has the names of the labels and annotations of etcdroll, and where each has its effect.
 package keys
 
 // Prefix is what every label and annotation of etcdroll starts with.

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
-// Version is an alias, so that a guard.Version can be passed as it is. The zero value is an unknown version.
+// Version is an alias, so that a snapshot.Version can be passed as it is. The zero value is an unknown version.
 type Version = struct{ Major, Minor, Patch int }
 
 // Parse reads "v3.6.16", "3.6.16" or "3.6.16-rc.0+x". Anything else gives the zero Version.

@@ -111,7 +111,7 @@ func (r *Record) Lifetimes() []Lifetime {
 }
 
 // repeatsResetBy continues the table for the entries of Record.Repeats. The other kinds only expire.
-var repeatsResetBy = map[writeKind]occasion{
+var repeatsResetBy = map[WriteKind]occasion{
 	WritesRevision: TemplateChange | ManualResume | Convergence,
 	ReplacesPod:    TemplateChange | ManualResume | Convergence,
 	MovesLeader:    TemplateChange | ManualResume,

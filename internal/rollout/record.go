@@ -9,7 +9,7 @@ import (
 
 // Record is what etcdroll must remember because it cannot be read from the cluster. It is
 // stored in one annotation of the StatefulSet. It is valid only for the StatefulSet with
-// this UID and the rollout to Target. record_lifetimes.go says what resets each field.
+// this UID and the rollout to Target. lifetimes.go says what resets each field.
 type Record struct {
 	UID        string    `json:"uid,omitempty"`
 	Seq        int64     `json:"seq"`                  // sequence number; every write of etcdroll to the StatefulSet raises it by one
@@ -76,7 +76,7 @@ type Record struct {
 	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
 
 	SilentSince map[string]time.Time `json:"silentSince,omitempty"` // by the UID of a pod whose member has not served since
-	Placements  map[string]string    `json:"placements,omitempty"`  // guard.Template.Placement, by revision
+	Placements  map[string]string    `json:"placements,omitempty"`  // snapshot.Template.Placement, by revision
 	Busy        map[string]BusySpell `json:"busy,omitempty"`        // by the UID of a pod
 
 	SilenceChecked time.Time `json:"silenceChecked,omitzero"` // a late check that has confirmed SilentSince

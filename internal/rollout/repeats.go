@@ -5,29 +5,29 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout/repeat"
 )
 
-// writeKind is what a write or its call changes.
-type writeKind string
+// WriteKind is what a write or its call changes.
+type WriteKind string
 
 const (
 	// A lock is never delayed or given up, because Kubernetes restarts members without it.
-	WritesLock writeKind = "lock"
-	// A promotion gives way to a command for a person. For the other direction, see mayTakeBack.
-	WritesRevision writeKind = "currentRevision"
+	WritesLock WriteKind = "lock"
+	// A promotion gives way to a command for a person. For the other direction, see mayTakeBack in package roll.
+	WritesRevision WriteKind = "currentRevision"
 	// The replacement of a pod, by the partition or by a deletion, halts in outOfAttempts.
-	ReplacesPod writeKind = "pod"
+	ReplacesPod WriteKind = "pod"
 	// A leader move halts the rollout, or refuses a restart. A drain goes on without it.
-	MovesLeader writeKind = "leader"
+	MovesLeader WriteKind = "leader"
 	// A Job counts as failed.
-	CreatesJob writeKind = "job"
+	CreatesJob WriteKind = "job"
 	// The managedFields stay as they are.
-	WritesOwners writeKind = "managedFields"
+	WritesOwners WriteKind = "managedFields"
 	// The annotation etcdroll.dev/resume is ignored while it has this value.
-	ClearsResume writeKind = "resume"
+	ClearsResume WriteKind = "resume"
 )
 
 // Aim is what a write is to achieve. Value tells it from the other writes of its kind.
 type Aim struct {
-	Kind  writeKind `json:"kind"`
+	Kind  WriteKind `json:"kind"`
 	Value string    `json:"value"`
 }
 
@@ -40,7 +40,7 @@ type Repetition struct {
 }
 
 // LastWrite is the zero value if the record has no write of this kind.
-func (r *Record) LastWrite(kind writeKind) Repetition {
+func (r *Record) LastWrite(kind WriteKind) Repetition {
 	return lookup.First(r.Repeats, func(w Repetition) bool { return w.Kind == kind })
 }
 
@@ -52,7 +52,7 @@ func (r *Record) CountOf(a Aim) repeat.Count {
 }
 
 // ForgetWrites lets the writes of this kind count from 0 again.
-func (r *Record) ForgetWrites(kind writeKind) {
+func (r *Record) ForgetWrites(kind WriteKind) {
 	r.KeepWrites(func(w Repetition) bool { return w.Kind != kind })
 }
 

@@ -6,7 +6,7 @@ import "time"
 // configuration sets them. DefaultLimits has the documented defaults.
 type Limits struct {
 	Cooldown      time.Duration // a pod must be Ready this long before the next step
-	ReadyTimeout  time.Duration // from the creation of a new pod until it is Ready; see roll.Record.ReadyDeadline
+	ReadyTimeout  time.Duration // from the creation of a new pod until it is Ready; see roll.ReadyDeadline
 	HealthTimeout time.Duration // from a Ready pod until its member is healthy
 	ReplaceWindow time.Duration // if Kubernetes has not replaced the pod by then, the StatefulSet is locked again
 	CallWindow    time.Duration // how long a leader move or the delete of a pod may take

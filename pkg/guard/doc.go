@@ -1,5 +1,5 @@
 // Package guard decides whether the pod of one etcd member may be taken down now. It
-// evaluates a list of checks, called gates, on a Snapshot of the StatefulSet, its pods
+// evaluates a list of checks, called gates, on a snapshot of the StatefulSet, its pods
 // and its members. The name of a gate is a statement that is true when the gate passes.
 //
 // The package only computes. It has no context, clock, logger, client or randomness. A

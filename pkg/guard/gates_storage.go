@@ -112,3 +112,5 @@ func databaseBelowQuota(s snapshot.Snapshot, p snapshot.Plan) Finding {
 func quota(s snapshot.Snapshot, i int) int64 {
 	return cmp.Or(lookup.At(s.Successors, i).HigherQuota, max(s.Member(i).Quota, s.Template.QuotaBytes), snapshot.DefaultQuota)
 }
+
+func mostlyFree(m snapshot.Member) bool { return m.DBInUse > 0 && m.DBInUse < m.DBSize/2 }

@@ -169,10 +169,16 @@ func TestEachCodePhaseAndAlertIsExplained(t *testing.T) {
 	c := newTestCluster()
 	c.run(t, "explain")
 	listed := "\n" + c.out.String()
-	files, _ := filepath.Glob("internal/plugin/*/*.go")
-	gates, _ := filepath.Glob("../guard/*.go")
+	files := []string{"../../internal/snapshot/codes.go", "../../internal/rollout/status.go", "../../config/monitoring/alerts.yaml"}
+	for _, pattern := range []string{"internal/*/*.go", "internal/command/*/*.go", "../guard/*.go"} {
+		found, _ := filepath.Glob(pattern)
+		if len(found) == 0 {
+			t.Fatalf("no file matches %s", pattern)
+		}
+		files = append(files, found...)
+	}
 	word := regexp.MustCompile(`(?:Code(?::|(?:, [\w.]+)? +=) "|Phase = "|\b(?:find|warn)\("|alert: )([A-Z]\w+)`)
-	for _, file := range slices.Concat(files, gates, []string{"../roll/observed.go", "../../config/monitoring/alerts.yaml"}) {
+	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@
 //   - The function reads pods and members, calls Next, and writes. The trigger watches, and sends it events. The trigger
 //     calls Next too, with only the metadata of the pods. If that has nothing to do, it rests: it sends no event.
 //   - The status is the annotations that people and tools read. The record is the annotation with what etcdroll must
-//     remember. record_lifetimes.go says what a new template, a resume and the end of a rollout each reset in it.
+//     remember. rollout/lifetimes.go says what a new template, a resume and the end of a rollout each reset in it.
 //   - A gate is one check before a step (package guard). An objection is a gate or a rehearsal that does not pass. It is
 //     final, and the template is refused, if waiting cannot end it. (An eviction is refused only for the moment.) An
 //     override is a person's permission to ignore an objection. A remark is a warning or a note that stops nothing.

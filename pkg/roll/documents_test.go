@@ -159,7 +159,7 @@ func TestEveryReasonIsExplainedOnce(t *testing.T) {
 		}
 		seen[r.Reason] = true
 	}
-	source, err := os.ReadFile("reasons.go")
+	source, err := os.ReadFile("../../internal/rollout/reasons.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func TestEachStoredFieldDeclaresItsLifetimeOnce(t *testing.T) {
 	}
 	for name, field := range storedFields(&r) {
 		if n := declared[field.Addr().Interface()]; n != 1 {
-			t.Errorf("record_lifetimes.go names %s %d times", name, n)
+			t.Errorf("rollout/lifetimes.go names %s %d times", name, n)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // This file defines the states of a StatefulSet for all programs. Two more are defined
-// elsewhere: guard.Set.Unlocked and Observed.Paused.
+// elsewhere: snapshot.Set.Unlocked and Observed.Paused.
 
 // Halted says that the rollout to the present revision is halted. A new template ends a
 // halt. Annotations that were copied from another StatefulSet do not count.

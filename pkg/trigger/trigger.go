@@ -146,10 +146,10 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	observed.Intent.Dropped = state.memory.update(set, observed)
 	decision = roll.Next(observed)
 	state.quiet.update(awaitsPod(observed, decision, int(set.Status.ReadyReplicas)), observed.Now)
-	before := state.rollout
-	state.rollout.update(key, set.Annotations, observed)
+	before := state.trackedRollout
+	state.trackedRollout.update(key, set.Annotations, observed)
 	state.metrics.update(observed)
-	if before != state.rollout { // the user can limit how many rollouts run at once, so another one may start now
+	if before != state.trackedRollout { // the user can limit how many rollouts run at once, so another one may start now
 		t.queueStartable()
 	}
 	if state.scheduled {
@@ -193,7 +193,7 @@ func (t *Trigger) queueStartable() {
 func (t *Trigger) allRollouts() []*trackedRollout {
 	rollouts := make([]*trackedRollout, 0, len(t.states))
 	for _, state := range t.states {
-		rollouts = append(rollouts, &state.rollout)
+		rollouts = append(rollouts, &state.trackedRollout)
 	}
 	return append(rollouts, t.unseenRollouts()...)
 }

@@ -1,4 +1,4 @@
-// Of etcdroll. pkg/events/keys.go explains them.
+// Of etcdroll. internal/keys/keys.go explains them.
 export const managedLabel = "etcdroll.dev/managed";
 export const configAnnotation = "etcdroll.dev/config";
 export const releaseAnnotation = "etcdroll.dev/release";

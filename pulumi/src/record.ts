@@ -1,4 +1,4 @@
-/** The fields of the annotation etcdroll.dev/rollout that the story needs. pkg/roll/record.go explains them. */
+/** The fields of the annotation etcdroll.dev/rollout that the story needs. internal/rollout/record.go explains them. */
 export interface Rollout {
   uid?: string;
   target?: string;

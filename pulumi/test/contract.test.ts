@@ -8,8 +8,8 @@ import * as keys from "../src/keys";
 /** A file of the repository; the tests are compiled into build/test. */
 const read = (...path: string[]) => readFileSync(join(__dirname, "..", "..", "..", ...path), "utf8");
 
-test("the keys are those of the events package", () => {
-  const source = read("pkg", "events", "keys.go");
+test("the keys are those of the Go package keys", () => {
+  const source = read("internal", "keys", "keys.go");
   for (const [key, name] of [
     [keys.managedLabel, "LabelManaged"],
     [keys.configAnnotation, "AnnotationConfig"],

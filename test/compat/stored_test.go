@@ -19,7 +19,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// storedRecord is what the tests need of a record. It does not use roll.Record, which is under test.
+// storedRecord is what the tests need of a record. It does not use rollout.Record, which is under test.
 type storedRecord struct {
 	Started time.Time
 	Cluster snapshot.ID

@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
@@ -102,7 +101,7 @@ func installWithEvictions(t *testing.T) *user {
 	u.types("kubectl etcdroll wait etcd -n etcd --timeout=3m")
 	var report doctorReport
 	must(u.T, json.Unmarshal([]byte(u.types(doctorAsJSON)), &report))
-	if !slices.ContainsFunc(report.Checks, func(f check.Finding) bool { return f.Check == "Evictions" && f.Severity == check.Passed }) {
+	if !slices.ContainsFunc(report.Checks, func(f product.Finding) bool { return f.Check == "Evictions" && f.Severity == "ok" }) {
 		u.Fatalf("doctor has not checked the webhook: %+v", report.Checks)
 	}
 	return u

@@ -18,8 +18,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -136,7 +134,7 @@ func (s *session) install() {
 const doctorAsJSON = "kubectl etcdroll doctor -n etcd -o json 2>/dev/null"
 
 // doctorReport is the output of doctorAsJSON.
-type doctorReport struct{ Checks []check.Finding }
+type doctorReport struct{ Checks []product.Finding }
 
 // repair breaks the installation, and then runs each command that `kubectl etcdroll doctor` prints.
 // Another StatefulSet still has the label, although its etcdroll was uninstalled.
@@ -151,8 +149,8 @@ func (s *session) repair() {
 		eventually(s.T, "doctor does not find "+string(code)+" for "+name, func() bool { // the API server needs a moment to forget the Role
 			out, _ := s.tries(everywhere)
 			var report doctorReport
-			return json.Unmarshal([]byte(out), &report) == nil && slices.ContainsFunc(report.Checks, func(f check.Finding) bool {
-				return f.Severity == check.Stop && f.Code == code && strings.Contains(f.What, name)
+			return json.Unmarshal([]byte(out), &report) == nil && slices.ContainsFunc(report.Checks, func(f product.Finding) bool {
+				return f.Severity == "stop" && f.Code == code && strings.Contains(f.What, name)
 			})
 		})
 	}
@@ -319,7 +317,7 @@ func (s *session) checkRecording() {
 	recorded := s.stopRecording()
 	screens := terminal.Screens(recorded)
 	var moments []string
-	for _, text := range []string{report.CoolingDown, report.MovingLeader, string(rollout.PhaseConverged)} {
+	for _, text := range []string{"waiting for the cool-down", "moving the leader", string(rollout.PhaseConverged)} {
 		moment := terminal.Find(screens, text)
 		if moment == "" {
 			s.Fatalf("status never showed %q:\n%s", text, recorded)

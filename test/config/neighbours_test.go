@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
 // labelRule stands for a rule of Kyverno. Its arguments are a namespace, and a user that it exempts.
@@ -42,12 +42,12 @@ func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T)
 	m := newManifest(t, ns, "etcd").withPartition(3)
 	m.send("create", 3)
 
-	doctorFinds := func(flags string, severity check.Severity, code string) (found check.Finding) {
+	doctorFinds := func(flags string, severity, code string) (found product.Finding) {
 		t.Helper()
 		defer func() { t.Logf("%+v", found) }()
 		eventually(t, "doctor does not report "+code, func() bool {
 			out, _ := u.tries("kubectl-etcdroll doctor -o json -n " + ns + " " + flags) // it also misses the pods of etcdroll
-			var report struct{ Checks []check.Finding }
+			var report struct{ Checks []product.Finding }
 			if err := json.NewDecoder(strings.NewReader(out)).Decode(&report); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
@@ -67,25 +67,25 @@ func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T)
 	const field = "spec.template.metadata.labels.team"
 	function := "system:serviceaccount:" + ns + ":etcdroll-roll-fn"
 
-	doctorFinds("", check.Passed, "Passed")
-	doctorFinds("--as=editor", check.Note, "WriteNotTried")
+	doctorFinds("", "ok", "Passed")
+	doctorFinds("--as=editor", "note", "WriteNotTried")
 
 	applyRule("nobody")
 	deleteAtTheEnd(t, "mutatingadmissionpolicy,mutatingadmissionpolicybinding", ns)
-	u.reads(doctorFinds("", check.Warn, "WriteMutated").What, field)
+	u.reads(doctorFinds("", "warn", "WriteMutated").What, field)
 
 	applyComponent(t, "function-changes")
-	refused := doctorFinds("", check.Stop, "WriteRefused")
+	refused := doctorFinds("", "stop", "WriteRefused")
 	u.reads(refused.What, field, "etcdroll-function-changes")
 	u.reads(refused.Remedy, function)
-	u.reads(doctorFinds("--as=editor", check.Warn, "WriteMutated").What, field)
+	u.reads(doctorFinds("--as=editor", "warn", "WriteMutated").What, field)
 	status := func(arguments string) string { return u.types("kubectl-etcdroll status -n " + ns + " " + arguments) }
 	u.reads(status("etcd"), field, "etcdroll-function-changes", function)
 	u.reads(status(""), field, "etcdroll-function-changes", function)
 	u.reads(status("etcd --as=editor"), field, function)
 
 	applyRule(function)
-	doctorFinds("", check.Passed, "Passed")
+	doctorFinds("", "ok", "Passed")
 	if out := status("etcd"); strings.Contains(out, field) {
 		t.Errorf("status blames a rule that exempts the function:\n%s", out)
 	}

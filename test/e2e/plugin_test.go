@@ -19,7 +19,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -164,7 +163,7 @@ func (s *testbed) checkWatched(list []shownStatus) {
 type adoptReport struct {
 	Answer, Result    string
 	Commands, Changes []string
-	Findings          []check.Finding
+	Findings          []product.Finding
 }
 
 // Values of its fields Answer and Result.
@@ -184,7 +183,7 @@ func (s *testbed) runAdopt(wantCode int, flags ...string) (report adoptReport) {
 // installation of etcdroll, then as a dry run, and then for real. A last call has nothing to do.
 func (s *testbed) adopt() {
 	s.Helper()
-	notInstalled := func(f check.Finding) bool { return f.Code == "NotInstalled" && strings.Contains(f.What, s.namespace) }
+	notInstalled := func(f product.Finding) bool { return f.Code == "NotInstalled" && strings.Contains(f.What, s.namespace) }
 	if r := s.runAdopt(exitCommands); r.Answer != answerAfterCommands || len(r.Commands) == 0 || !slices.ContainsFunc(r.Findings, notInstalled) {
 		s.Errorf("adopt without an installation: %+v", r)
 	}

@@ -1,3 +1,4 @@
+// Package certificates checks certificates against CAs, as etcd and its peers do.
 package certificates
 
 import (

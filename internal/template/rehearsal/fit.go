@@ -23,7 +23,7 @@ import (
 // each resource, and helpers are left out until the rest fits.
 
 const (
-	annotationBounds = "etcdroll.dev/bounds" // those of roll.Trial, for which the pod was made
+	annotationBounds = "etcdroll.dev/bounds" // those of rollout.Trial, for which the pod was made
 	annotationCut    = "etcdroll.dev/cut"    // the containers that run with a limit that may be too low
 	// annotationPadded says that the pod requests more than its place calls for, because of a LimitRange.
 	annotationPadded = "etcdroll.dev/padded"

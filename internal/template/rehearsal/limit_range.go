@@ -31,7 +31,7 @@ const (
 	ruleRatio = "maxLimitRequestRatio"
 )
 
-// key is the name of the rule in roll.Trial.Bounds.
+// key is the name of the rule in rollout.Trial.Bounds.
 func (r rule) key() string { return r.kind + "." + string(r.scope) + "." + string(r.name) }
 
 // breach is a rule that a refusal names.

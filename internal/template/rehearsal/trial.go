@@ -18,7 +18,7 @@ import (
 
 // This file adds the trial to the pod: etcd on scratch data, its probes, and the shells. trial_verdict.go reads it.
 
-// The values of roll.Trial.Stage.
+// The values of rollout.Trial.Stage.
 const (
 	stageDue     = ""
 	stageControl = "control"  // the trial has failed, and is due for the template that runs

@@ -300,7 +300,7 @@ func (c *comparison) value(flag string) (text string, changed, known bool) {
 
 // conflictOver is for a conflict that rests on one setting of the new pod. If etcdroll cannot see that setting, the check
 // has assumed etcd's default. That is reason enough to stop, but no evidence of this fault. The key still
-// has the code, so that an override for the fault covers the doubt about it, and no other doubt (guard.Override.Doubt).
+// has the code, so that an override for the fault covers the doubt about it, and no other doubt (snapshot.Override.Doubt).
 func (c *comparison) conflictOver(flag string, code snapshot.Code, format string, args ...any) {
 	if c.next.Value(flag) == (podspec.Value{}) {
 		c.unreadable(true, snapshot.CodeValueUnknown, string(code), "that it still gets --"+flag)

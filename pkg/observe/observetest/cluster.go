@@ -1,3 +1,4 @@
+// Package observetest has a fake API server and a fake etcd cluster for tests.
 package observetest
 
 import (

@@ -7,38 +7,42 @@ import (
 	"testing"
 )
 
-// commands stands for each folder in pkg/kubectl/internal/plugin that has no layer of its own, so no command imports another.
-const commands = "pkg/kubectl/internal/plugin/"
+const (
+	module = "github.com/etcdroll/etcdroll/"
+	plugin = "pkg/kubectl/internal/"
+	// commands stands for each folder in it, so no command imports another.
+	commands = plugin + "command/"
+)
 
 // layers has all packages of the product, from the lowest layer up.
 var layers = [][]string{
 	{
-		"pkg/events", "internal/template/script", "internal/server", "internal/server/commandline", "internal/oldnames",
-		"internal/safetext", "internal/lookup", "internal/release/etcdflags", "internal/release",
-		"internal/settings/window", "internal/rollout/repeat", "internal/advice/runbook", "internal/snapshot/quorum",
+		"internal/keys", "internal/lookup", "internal/oldnames", "internal/safetext", "internal/advice/runbook",
+		"internal/release", "internal/release/etcdflags", "internal/snapshot/quorum", "internal/rollout/repeat",
+		"internal/settings/window", "internal/template/certificates", "internal/template/script",
+		"internal/server", "internal/server/commandline",
 	},
-	{"pkg/guard", "internal/deletion"},
+	{"internal/snapshot", "internal/deletion", "internal/stored/ownership"},
+	{"internal/rollout", "internal/advice", "internal/template/podspec", "internal/fixture"},
+	{"internal/settings", "internal/template/differences", "internal/template/rehearsal", "internal/template/successor"},
+	{"internal/stored"},
+	{"internal/stored/patch", "internal/diagnosis"},
+
+	{"pkg/guard", "pkg/etcd", "pkg/events"},
 	{
-		"pkg/roll", "pkg/etcd", "pkg/events/otlp", "internal/template/podspec", "pkg/observe/clusterdns",
-		"internal/stored/ownership",
+		"pkg/roll", "pkg/etcd/members", "pkg/etcd/probe", "pkg/events/otlp",
+		"pkg/observe/claims", "pkg/observe/clusterdns", "pkg/observe/credentials", "pkg/observe/observetest",
 	},
-	{
-		"pkg/etcd/probe", "pkg/observe/observetest", "pkg/etcd/members",
-		"pkg/observe/claims", "pkg/kubectl/internal/netpolicy", "internal/settings",
-		"internal/template/rehearsal", "pkg/fn/lastcheck", "internal/template/differences",
-	},
-	{"pkg/observe/credentials", "internal/stored"},
-	{"internal/template/successor", "internal/diagnosis"},
-	{"pkg/observe", "internal/stored/patch", "pkg/trigger/webhook"},
+	{"pkg/observe", "pkg/fn/lastcheck", "pkg/trigger/webhook"},
 	{"pkg/fn", "pkg/trigger"},
-	{"pkg/fn/apiserver", "pkg/kubectl/internal/terminal", "pkg/kubectl/internal/reach"},
-	{"pkg/fn/serve", "pkg/kubectl/internal/plugin"},
-	{
-		"pkg/kubectl/internal/check", "pkg/kubectl/internal/findings", "pkg/kubectl/internal/manifest", "pkg/kubectl/internal/revisions",
-		"pkg/kubectl/internal/volumes",
-	},
-	{"pkg/kubectl/internal/install", "pkg/kubectl/internal/offline"},
-	{"pkg/kubectl/internal/report"},
+	{"pkg/fn/apiserver"},
+	{"pkg/fn/serve"},
+
+	{plugin + "terminal", plugin + "reach", plugin + "netpolicy"},
+	{plugin + "plugin"},
+	{plugin + "check", plugin + "findings", plugin + "manifest", plugin + "revisions", plugin + "volumes"},
+	{plugin + "install", plugin + "offline"},
+	{plugin + "report"},
 	{commands},
 	{"pkg/kubectl"},
 }
@@ -53,7 +57,6 @@ func layerOf(name string) int {
 }
 
 func TestEachPackageHasAJobAndImportsOnlyLowerLayers(t *testing.T) {
-	const module = "github.com/etcdroll/etcdroll/"
 	const format = `{{.ImportPath}} {{len .Doc}} {{join .Imports " "}}`
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, module+"pkg/...", module+"internal/...").Output()
 	if err != nil {
@@ -80,6 +83,22 @@ func TestEachPackageHasAJobAndImportsOnlyLowerLayers(t *testing.T) {
 	for _, name := range slices.Concat(layers...) {
 		if !slices.Contains(packages, name) {
 			t.Errorf("%s has a layer, but does not exist", name)
+		}
+	}
+}
+
+func TestNothingInInternalImportsPkg(t *testing.T) {
+	const format = `{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}`
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, module+"internal/...").Output()
+	if err != nil || len(out) == 0 {
+		t.Fatalf("no packages: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Fields(line)
+		for _, path := range fields[1:] {
+			if strings.HasPrefix(path, module+"pkg/") {
+				t.Errorf("%s or one of its tests imports %s", fields[0], path)
+			}
 		}
 	}
 }

@@ -22,7 +22,7 @@ type sourceText struct {
 	line int
 	// words has X for each part that is only known at run time.
 	words string
-	// isRemedy says that the text is given to guard.Say, or to a field with the name Remedy.
+	// isRemedy says that the text is given to advice.Say, or to a field with the name Remedy.
 	isRemedy bool
 }
 

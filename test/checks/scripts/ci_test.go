@@ -32,7 +32,7 @@ func plan(t *testing.T, args ...string) []string {
 // fewPackages is a Go that knows some packages of this repository, and prints its calls of go test.
 const fewPackages = `case "$*" in
 "list -m") echo M ;;
-"list -f"*) echo M/cmd/trigger M/internal/state/stored M/pkg/roll M/test/compat M/test/docs M/test/e2e M/test/sim ;;
+"list -f"*) echo M/cmd/trigger M/internal/stored M/pkg/roll M/test/compat M/test/checks/docs M/test/e2e M/test/sim ;;
 test*) echo "go $*" ;;
 esac`
 

@@ -104,10 +104,10 @@ func TestThePageOfThePluginNamesEachCheckOfDoctor(t *testing.T) {
 	wantPart(t, "docs/kubectl.md", "checks", strings.Join(slices.Sorted(maps.Keys(names)), ", ")+"\n")
 }
 
-// keysTable has the comments of the block of constants in pkg/events/keys.go whose own comment begins with the title.
+// keysTable has the comments of the block of constants in internal/keys/keys.go whose own comment begins with the title.
 func keysTable(t *testing.T, title string) string {
 	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), root+"pkg/events/keys.go", nil, parser.ParseComments)
+	file, err := parser.ParseFile(token.NewFileSet(), root+"internal/keys/keys.go", nil, parser.ParseComments)
 	must(t, err)
 	names, listed := map[string]string{"AuthenticationNone": code(keys.AuthenticationNone)}, []*ast.ValueSpec{}
 	for _, declaration := range file.Decls {

@@ -55,7 +55,7 @@ func objectAt(t *testing.T, v any, path ...string) map[string]any {
 // declaredTypes reads the event types from the source, so that this test also finds new ones.
 func declaredTypes(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile(root + "/pkg/events/keys.go")
+	text, err := os.ReadFile(root + "/pkg/events/names.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestAsyncAPIListsAllEventTypes(t *testing.T) {
 	}
 	slices.Sort(listed)
 	if want := declaredTypes(t); !slices.Equal(listed, want) {
-		t.Errorf("asyncapi.yaml lists\n%v\nand keys.go\n%v", listed, want)
+		t.Errorf("asyncapi.yaml lists\n%v\nand names.go\n%v", listed, want)
 	}
 	inChannels := map[string]any{}
 	for _, channel := range objectAt(t, d, "channels") {
