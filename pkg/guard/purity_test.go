@@ -12,22 +12,28 @@ import (
 	"testing"
 )
 
-// allowedImports are packages that only compute. They use no network, files or clock.
-var allowedImports = []string{
-	"github.com/etcdroll/etcdroll/internal/lookup",
-	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
-	"github.com/etcdroll/etcdroll/internal/deletion", "github.com/etcdroll/etcdroll/internal/snapshot/quorum",
-	"github.com/etcdroll/etcdroll/internal/release/etcdflags", "github.com/etcdroll/etcdroll/internal/advice/runbook",
-	"github.com/etcdroll/etcdroll/internal/rollout/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
-	"github.com/etcdroll/etcdroll/internal/release", "github.com/etcdroll/etcdroll/internal/oldnames",
+const module = "github.com/etcdroll/etcdroll/"
+
+// computing are our packages that only compute. They use no network, files or clock.
+var computing = []string{
+	module + "pkg/guard", module + "pkg/roll",
+	module + "internal/snapshot", module + "internal/snapshot/quorum", module + "internal/rollout", module + "internal/rollout/repeat",
+	module + "internal/advice", module + "internal/deletion", module + "internal/release", module + "internal/lookup",
+}
+
+// allowedImports are those, and what else they may use.
+var allowedImports = append([]string{
+	module + "internal/release/etcdflags", module + "internal/advice/runbook", module + "internal/safetext",
+	"k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "reflect", "regexp",
 	"slices", "sort", "strconv", "strings", "time",
-}
+}, computing...)
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/snapshot/quorum", "../../internal/rollout/repeat", "../../internal/release", "../../internal/lookup", "../../internal/oldnames").CombinedOutput()
+	args := append([]string{"list", "-f", `{{.ImportPath}} {{join .Imports " "}}`}, computing...)
+	out, err := exec.Command("go", args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

@@ -39,7 +39,7 @@ func (o Observed) adviceFor(r rollout.Reason) advice.Advice {
 	case r == rollout.ReasonRehearsalFailed && jobs.Objects() && !jobs.RehearsalRefused():
 		return advice.Say("Give the pod of the rehearsal what it lacks, such as a node. etcdroll retries by itself. "+revertIfAtFault+
 			" To go on without a rehearsal, override the gate Rehearsal.").Run("To retry at once", resume)
-	case r == rollout.ReasonOtherPodBroken && o.Record.CountOf(rollout.Aim{rollout.WritesRevision, o.Set.UpdateRevision}).IsLoop():
+	case r == rollout.ReasonOtherPodBroken && o.Record.CountOf(rollout.Aim{Kind: rollout.WritesRevision, Value: o.Set.UpdateRevision}).IsLoop():
 		return o.revisionLoop(o.Record.LastWrite(rollout.WritesRevision)).Advice
 	}
 	return Explain(r).Advice

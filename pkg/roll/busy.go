@@ -36,7 +36,7 @@ func (o *Observed) spellOf(i int) (spell rollout.BusySpell, exists bool) {
 	case what == "":
 		return spell, exists
 	case !exists:
-		return rollout.BusySpell{what, o.Now, o.Now}, true
+		return rollout.BusySpell{What: what, Since: o.Now, Seen: o.Now}, true
 	case o.hasLasted(spell.Seen, noteChecksEvery):
 		spell.What, spell.Seen = what, o.Now
 	}

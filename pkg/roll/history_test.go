@@ -63,7 +63,7 @@ func TestTheHistoryKeepsAHaltedRolloutThatANewTemplateHasReplaced(t *testing.T) 
 func TestATemplateThatKeepsChangingFillsOneEntryOfTheHistory(t *testing.T) {
 	o := converged(3)
 	// The template has already changed so often that the next change halts the rollout.
-	o.Record.Done, o.Record.RecentRevisions = false, slices.Repeat([]rollout.SeenRevision{{"etcd-x", noon}}, o.Limits.RevisionsPerHour)
+	o.Record.Done, o.Record.RecentRevisions = false, slices.Repeat([]rollout.SeenRevision{{Target: "etcd-x", At: noon}}, o.Limits.RevisionsPerHour)
 	for i := range 100 {
 		o = with(o, later(time.Minute), newTemplate("etcd-"+strconv.Itoa(i)))
 		d := Next(o)

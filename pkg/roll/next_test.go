@@ -77,7 +77,7 @@ func TestNextDecidesForEachState(t *testing.T) {
 		{"SS-30", "a template that keeps changing halts", with(outdated(3), func(o *Observed) {
 			o.Record = rollout.Record{UID: "set-1", Target: "x", Seq: 4}
 			for range 10 {
-				o.Record.RecentRevisions = append(o.Record.RecentRevisions, rollout.SeenRevision{"r", noon})
+				o.Record.RecentRevisions = append(o.Record.RecentRevisions, rollout.SeenRevision{Target: "r", At: noon})
 			}
 		}), Halted, rollout.StepNote, rollout.ReasonRevisionFlapping, unchanged},
 		{"", "a paused rollout replaces no pod", with(outdated(3), func(o *Observed) { o.Paused = true }), Done, rollout.StepNote, rollout.ReasonPaused, unchanged},

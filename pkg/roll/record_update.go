@@ -116,7 +116,7 @@ func noteTemplate(r *rollout.Record, o Observed) {
 	isOld := func(s rollout.SeenRevision) bool { return o.Now.Sub(s.At) > time.Hour }
 	recent := slices.DeleteFunc(slices.Clone(r.RecentRevisions), isOld)
 	enoughToHalt := max(0, o.Limits.RevisionsPerHour) + 1
-	r.RecentRevisions = latest(enoughToHalt, append(recent, rollout.SeenRevision{o.Set.UpdateRevision, o.Now}))
+	r.RecentRevisions = latest(enoughToHalt, append(recent, rollout.SeenRevision{Target: o.Set.UpdateRevision, At: o.Now}))
 }
 
 // latest keeps only the last entries, at most count. Otherwise the record would grow without end, for example if a

@@ -18,15 +18,15 @@ func (v *view) aimsOf(d Decision) (aims []rollout.Aim) {
 	case d.Write == nil:
 		return nil
 	case d.Step == rollout.StepLock && (d.Reason == rollout.ReasonFoundUnlocked || d.Reason == rollout.ReasonStatefulSetUnsupported):
-		aims = append(aims, rollout.Aim{rollout.WritesLock, strconv.Itoa(d.Write.Partition)})
+		aims = append(aims, rollout.Aim{Kind: rollout.WritesLock, Value: strconv.Itoa(d.Write.Partition)})
 	case d.Write.CurrentRevision != "":
-		aims = append(aims, rollout.Aim{rollout.WritesRevision, d.Write.CurrentRevision})
+		aims = append(aims, rollout.Aim{Kind: rollout.WritesRevision, Value: d.Write.CurrentRevision})
 	case d.Disruption() == InterruptsMember && d.Reason != rollout.ReasonEvicting:
-		aims = append(aims, rollout.Aim{rollout.ReplacesPod, strconv.Itoa(d.Pod)})
+		aims = append(aims, rollout.Aim{Kind: rollout.ReplacesPod, Value: strconv.Itoa(d.Pod)})
 	case d.Step == rollout.StepMove:
 		aims = append(aims, v.o.moveAim(d.Pod))
 	case d.Effect.Kind == CreateJob:
-		aims = append(aims, rollout.Aim{rollout.CreatesJob, d.Effect.Job})
+		aims = append(aims, rollout.Aim{Kind: rollout.CreatesJob, Value: d.Effect.Job})
 	case d.Step == rollout.StepGiveUpPartitionOwnership:
 		aims = append(aims, v.o.ownersAim())
 	}
@@ -37,16 +37,16 @@ func (v *view) aimsOf(d Decision) (aims []rollout.Aim) {
 }
 
 func (o *Observed) moveAim(from int) rollout.Aim {
-	return rollout.Aim{rollout.MovesLeader, o.Pod(from).UID}
+	return rollout.Aim{Kind: rollout.MovesLeader, Value: o.Pod(from).UID}
 }
 
 // ownersAim has the generation, because each new lock makes etcdroll an owner again.
 func (o *Observed) ownersAim() rollout.Aim {
-	return rollout.Aim{rollout.WritesOwners, strconv.FormatInt(o.Set.Generation, 10)}
+	return rollout.Aim{Kind: rollout.WritesOwners, Value: strconv.FormatInt(o.Set.Generation, 10)}
 }
 
 func (o *Observed) resumeAim() rollout.Aim {
-	return rollout.Aim{rollout.ClearsResume, shortened(o.ResumeToken, longestForeignName)}
+	return rollout.Aim{Kind: rollout.ClearsResume, Value: shortened(o.ResumeToken, longestForeignName)}
 }
 
 const longestForeignName = 100

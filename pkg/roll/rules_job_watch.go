@@ -33,7 +33,7 @@ func watchJob(v *view) (Decision, bool) {
 		return v.readFirst(JobProgress), true
 	}
 	job.Seen = job.Seen || status.UID != ""
-	creations := v.rec.CountOf(rollout.Aim{rollout.CreatesJob, job.Name})
+	creations := v.rec.CountOf(rollout.Aim{Kind: rollout.CreatesJob, Value: job.Name})
 	switch {
 	case over:
 		return v.removeJob(job)

@@ -20,7 +20,7 @@ func (v *view) mayPromote() bool {
 
 // maySetRevision treats a revision that does not stay like a missing permission.
 func (v *view) maySetRevision(revision string) bool {
-	return v.o.MaySetRevision == snapshot.Yes && !v.rec.CountOf(rollout.Aim{rollout.WritesRevision, revision}).IsLoop()
+	return v.o.MaySetRevision == snapshot.Yes && !v.rec.CountOf(rollout.Aim{Kind: rollout.WritesRevision, Value: revision}).IsLoop()
 }
 
 // mayTakeBack goes on in a loop, while the other rules decide between its writes. An eviction causes none of them, because
@@ -32,7 +32,7 @@ func (v *view) mayTakeBack(revision string) bool {
 	if v.maySetRevision(revision) {
 		return true
 	}
-	isDue := v.rec.CountOf(rollout.Aim{rollout.WritesRevision, revision}).Wait(v.o.Now) == 0 && v.o.Intent.Kind != Evict
+	isDue := v.rec.CountOf(rollout.Aim{Kind: rollout.WritesRevision, Value: revision}).Wait(v.o.Now) == 0 && v.o.Intent.Kind != Evict
 	targetIsHeld := v.withheld() || v.o.StandsStill() || v.o.Blocked()
 	return v.o.MaySetRevision == snapshot.Yes && isDue && (v.rec.Base != "" || targetIsHeld)
 }

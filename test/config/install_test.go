@@ -17,7 +17,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -141,12 +140,12 @@ type doctorReport struct{ Checks []product.Finding }
 func (s *session) repair() {
 	const everywhere = doctorAsJSON + " --all-namespaces"
 	s.types("kubectl -n etcd delete role/etcdroll-roll-fn serviceaccount/etcdroll-roll-fn")
-	for code, name := range map[snapshot.Code]string{
+	for code, name := range map[string]string{
 		"RightMissing":       "etcd",
 		"AccountMissing":     "etcdroll-roll-fn",
 		"NamespaceNotServed": s.forgotten + "/forgotten",
 	} {
-		eventually(s.T, "doctor does not find "+string(code)+" for "+name, func() bool { // the API server needs a moment to forget the Role
+		eventually(s.T, "doctor does not find "+code+" for "+name, func() bool { // the API server needs a moment to forget the Role
 			out, _ := s.tries(everywhere)
 			var report doctorReport
 			return json.Unmarshal([]byte(out), &report) == nil && slices.ContainsFunc(report.Checks, func(f product.Finding) bool {
