@@ -21,7 +21,7 @@ const (
 )
 
 func TestDocumentationOfTheSettingsIsUpToDate(t *testing.T) {
-	path := filepath.Join("..", "..", "..", "docs", "configuration.md")
+	path := filepath.Join("..", "..", "docs", "configuration.md")
 	have, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
 // Both packages get the time from their caller, so that tests can choose it.
 func TestGuardAndRollReadNoClock(t *testing.T) {
 	forbidden := []string{"time.Now", "time.Since", "time.Until", "time.After", "time.Sleep", "time.Tick", "time.NewTimer"}
-	for _, dir := range []string{".", "../roll"} {
+	for _, dir := range []string{".", "../roll", "../../internal/snapshot", "../../internal/rollout"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("find the sources in %s: %v, %d files", dir, err, len(files))

@@ -1,4 +1,4 @@
-// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each of its commands has a package in pkg/kubectl/internal/plugin.
+// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each of its commands has a package in internal/command.
 package kubectl
 
 import (

@@ -12,7 +12,7 @@ import (
 )
 
 func TestTheDiagnosisKeepsItsCodes(t *testing.T) {
-	declared := typedConstants(t, filepath.Join(root, "internal", "advice", "diagnosis"))
+	declared := typedConstants(t, filepath.Join(root, "internal", "diagnosis"))
 	checkNames(t, "diagnosisCodes", "Risk DataDamaged", func(words []string) error {
 		if !slices.Contains(declared[words[0]], words[1]) {
 			return fmt.Errorf("no constant of the type %s has this value", words[0])

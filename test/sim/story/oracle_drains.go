@@ -151,6 +151,7 @@ func (w *world) judgeOrder(index int) {
 func (w *world) judgeEviction(i int) {
 	for j := range w.drains {
 		w.drains[j].heldByStep = false // the rollout waits once, and not for each drain
+		w.drains[j].needless = 0       // the others were refused while this eviction was prepared
 	}
 	w.blindEvictions += pick(w.blind(), 1, 0)
 	next := w.nextRevision(i)

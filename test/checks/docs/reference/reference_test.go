@@ -91,7 +91,10 @@ func TestThePageOfThePluginHasTheHelpOfEachCommand(t *testing.T) {
 }
 
 func TestThePageOfThePluginNamesEachCheckOfDoctor(t *testing.T) {
-	files, err := filepath.Glob(root + "pkg/kubectl/internal/plugin/*/*.go")
+	files, err := filepath.Glob(root + "pkg/kubectl/internal/*/*.go")
+	must(t, err)
+	ofDoctor, err := filepath.Glob(root + "pkg/kubectl/internal/command/doctor/*.go")
+	files = append(files, ofDoctor...)
 	must(t, err)
 	check, names := regexp.MustCompile(`(?:\brecord\(|\bCheck: )"([A-Z]\w+)"`), map[string]bool{}
 	for _, file := range files {

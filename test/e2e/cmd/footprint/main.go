@@ -18,7 +18,7 @@ import (
 func main() { cluster.RunProgram(measureAll) }
 
 // measuredPaths are the files that can change the results.
-var measuredPaths = []string{"cmd", "pkg", "config", "go.mod", "Makefile", "test/e2e", "test/lib/measure", "test/nodes", "tools/release"}
+var measuredPaths = []string{"cmd", "internal", "pkg", "config", "go.mod", "Makefile", "test/e2e", "test/lib/measure", "test/nodes", "tools/release"}
 
 // measureAll makes one measurement after the other, so that they do not influence each other.
 // It fails if a figure misses its target.
