@@ -5,7 +5,7 @@
 version: 2
 updates:
 - package-ecosystem: gomod
-  directories: [/, /test/docs/schemas, /test/nodes, /tools, /tools/release]
+  directories: [/, /test/checks/docs/schemas, /test/nodes, /tools, /tools/release]
   schedule: {interval: weekly}
   groups:
     go: {patterns: ['*']}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
@@ -14,7 +15,7 @@ import (
 func statusCurrent(s snapshot.Snapshot, _ snapshot.Plan) Finding {
 	if s.Set.Deleting {
 		return fail("the StatefulSet is being deleted", "not being deleted").
-			advising(advice.Say("Create the StatefulSet again when it is gone."))
+			advising(advice.Say("When it is gone, follow " + runbook.Address + "the-statefulset-was-deleted"))
 	}
 	measured := fmt.Sprintf("observed generation %d of %d", s.Set.ObservedGeneration, s.Set.Generation)
 	if !s.Set.StatusCurrent() {

@@ -41,7 +41,7 @@ func TemplateFindings(s snapshot.Snapshot) (causes Verdict) {
 			if slices.ContainsFunc(t.Risks, func(r snapshot.Risk) bool { return r.Code == snapshot.CodeScriptUnreadable }) {
 				remedy = "make the start script readable, because it may name the directory"
 			}
-			setting = snapshot.Setting{"gates.templateSafe.allowEphemeral", "true"}
+			setting = snapshot.Setting{Key: "gates.templateSafe.allowEphemeral", Value: "true"}
 			remedy += "; or, if each new pod already finds the old data, write " + setting.YAML() + " into config.yaml"
 		}
 		where := cmp.Or(t.DataDetail, "it was not found")
@@ -70,7 +70,7 @@ func riskFindings(s snapshot.Snapshot) (causes Verdict) {
 			if slices.Contains(accepted, r.Script) {
 				continue
 			}
-			f.Setting = snapshot.Setting{"gates.templateSafe.acceptScripts", "[" + strings.Join(append(slices.Clone(accepted), r.Script), ", ") + "]"}
+			f.Setting = snapshot.Setting{Key: "gates.templateSafe.acceptScripts", Value: "[" + strings.Join(append(slices.Clone(accepted), r.Script), ", ") + "]"}
 			f.Advice.Text += ". If you have checked that exactly this script is safe, write " + f.Setting.YAML() + " into config.yaml"
 		}
 		causes = append(causes, cause(s, f, cmp.Or(r.Script, r.Kind), s.Template.Editable))

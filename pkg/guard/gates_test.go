@@ -100,7 +100,9 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 		{"ET-18", "one entry behind", func(s *snapshot.Snapshot) { s.Members[1].Last.Applied = 999 }, []snapshot.Gate{CaughtUp}},
 		{"", "the leader's commit index is unknown", func(s *snapshot.Snapshot) { s.Commit = 0 }, []snapshot.Gate{CaughtUp}},
 		{"ET-16", "equal progress, unequal revisions", func(s *snapshot.Snapshot) { s.Members[1].First.Revision, s.Members[1].Last.Revision = 1, 1 }, []snapshot.Gate{RevisionsConsistent}},
-		{"ET-14", "NOSPACE", func(s *snapshot.Snapshot) { s.Alarms = []snapshot.Alarm{{102, snapshot.AlarmNoSpace, "NOSPACE"}} }, []snapshot.Gate{NoAlarms}},
+		{"ET-14", "NOSPACE", func(s *snapshot.Snapshot) {
+			s.Alarms = []snapshot.Alarm{{Member: 102, Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
+		}, []snapshot.Gate{NoAlarms}},
 		{"", "alarms could not be read", func(s *snapshot.Snapshot) { s.AlarmsRead = snapshot.Unknown }, []snapshot.Gate{NoAlarms}},
 		{"", "the database is nearly full", func(s *snapshot.Snapshot) { s.Members[0].DBSize = 1020 << 20 }, []snapshot.Gate{DatabaseBelowQuota}},
 		{"SS-27", "the budget allows no disruption", func(s *snapshot.Snapshot) {

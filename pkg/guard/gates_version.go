@@ -75,7 +75,7 @@ func upgradeSupported(s snapshot.Snapshot, p snapshot.Plan) Finding {
 
 // stepBefore names what to roll out instead of an upgrade that etcd does not support yet. It is empty if no version helps.
 func stepBefore(lowest, target snapshot.Version) advice.Advice {
-	next := snapshot.Version{lowest.Major, lowest.Minor + 1, 0}
+	next := snapshot.Version{Major: lowest.Major, Minor: lowest.Minor + 1, Patch: 0}
 	switch needed := patchBefore(next, release.Of(next).Upgrade.From); {
 	case target.Major != lowest.Major, target.Minor == lowest.Minor:
 	case lowest.Before(needed):
@@ -90,7 +90,7 @@ func stepBefore(lowest, target snapshot.Version) advice.Advice {
 
 // patchBefore is a patch release of the minor version before the target.
 func patchBefore(target snapshot.Version, patch int) snapshot.Version {
-	return snapshot.Version{target.Major, target.Minor - 1, patch}
+	return snapshot.Version{Major: target.Major, Minor: target.Minor - 1, Patch: patch}
 }
 
 // mayBecomeSupported says that etcd is preparing the downgrade, or has not said whether authentication is on.
@@ -168,7 +168,7 @@ func downgradeProblem(s snapshot.Snapshot, p snapshot.Plan, lowest, target snaps
 
 // reportsDowngradeTo is false where the gate would never pass: members before 3.6 do not report a downgrade.
 func reportsDowngradeTo(target snapshot.Version) bool {
-	return release.Has(snapshot.Version{target.Major, target.Minor + 1, 0}, release.ReportsDowngrade)
+	return release.Has(snapshot.Version{Major: target.Major, Minor: target.Minor + 1, Patch: 0}, release.ReportsDowngrade)
 }
 
 // downgradeAdvice has the steps for these two versions.

@@ -97,7 +97,7 @@ func TestTheNewestVersionThatARehearsalCanFindIsOnlyALowerBound(t *testing.T) {
 	} {
 		members := fmt.Sprintf("3.%d.99", minor)
 		s := healthy(3)
-		s.Template.Version, s.Template.Rehearsed = "", snapshot.Version{3, newest, 0}
+		s.Template.Version, s.Template.Rehearsed = "", snapshot.Version{Major: 3, Minor: newest, Patch: 0}
 		for i := range s.Members {
 			s.Members[i].Version = members
 		}
@@ -119,8 +119,8 @@ func downgrading(formats ...string) func(*snapshot.Snapshot) {
 
 func TestParseVersion(t *testing.T) {
 	for text, want := range map[string]snapshot.Version{
-		"v3.6.16": {3, 6, 16}, "3.5.0": {3, 5, 0}, "3.7.0-rc.1": {3, 7, 0}, "3.7.3+x": {3, 7, 3},
-		"3.6.4-debian-12-r3": {3, 6, 4},
+		"v3.6.16": {Major: 3, Minor: 6, Patch: 16}, "3.5.0": {Major: 3, Minor: 5, Patch: 0}, "3.7.0-rc.1": {Major: 3, Minor: 7, Patch: 0}, "3.7.3+x": {Major: 3, Minor: 7, Patch: 3},
+		"3.6.4-debian-12-r3": {Major: 3, Minor: 6, Patch: 4},
 		"":                   {}, "latest": {}, "3.6": {}, "v3.6.x": {}, "3.6.-1": {}, "3.6.16.1": {}, "99999999999999999999.1.1": {},
 	} {
 		if got := snapshot.ParseVersion(text); got != want {

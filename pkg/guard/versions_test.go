@@ -15,7 +15,7 @@ func TestParseVersionAgreesWithTheLibrary(t *testing.T) {
 			for _, patch := range parts {
 				text, want := major+"."+minor+"."+patch, snapshot.Version{}
 				if v, err := version.ParseSemantic(text); err == nil {
-					want = snapshot.Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
+					want = snapshot.Version{Major: int(v.Major()), Minor: int(v.Minor()), Patch: int(v.Patch())}
 				}
 				if got := snapshot.ParseVersion(text); got != want {
 					t.Errorf("%q: %v, want %v", text, got, want)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -205,15 +204,7 @@ func TestTheQueryOfTheExamplePassesOrHaltsTheRollout(t *testing.T) {
 	}
 }
 
-// loadImage makes an image from programs of this machine, each as [NAME:]PATH, and from the libraries that they need.
 func loadImage(t *testing.T, image string, programs ...string) {
 	t.Helper()
-	files := programs
-	for _, program := range programs {
-		needed, _ := exec.CommandContext(t.Context(), "ldd", program[strings.Index(program, ":")+1:]).Output() // fails for a static program
-		for _, library := range regexp.MustCompile(`/\S+`).FindAllString(string(needed), -1) {
-			files = append(files, library+":"+library)
-		}
-	}
-	must(t, shared.NodesCommand(t.Context(), "load", image+"="+strings.Join(files, ",")))
+	must(t, shared.LoadImage(t.Context(), image, programs...))
 }

@@ -2,7 +2,7 @@ package e2e
 
 import (
 	"fmt"
-	"os/exec"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
+	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -28,23 +29,100 @@ const (
 )
 
 // The StatefulSet owns the claims, and Kubernetes does not change that while etcd-0 is unready. Only etcd-2 has the data.
+// Helm 4 deploys the StatefulSet.
 func TestTheRunbookRestoresASnapshotAndKeepsTheSurvivorsClaim(t *testing.T) {
 	t.Parallel()
 	p := beforeDisaster(t, withVersionOfEtcdutl, deletingClaims).withEtcdTools()
+	p.handsOverToHelm()
 	p.moveLeaderTo(2)
 	p.losesData(1)
 	p.losesData(0)
-	p.createsClaim("backup")
 	claims := p.claimUIDs()
 
 	p.takesTheFirstSteps(2)
-	p.types("etcdutl snapshot status etcd-2.db && mv etcd-2.db '" + p.volumeOf("backup") + "'")
+	p.types("sleep 1") // the name of a file has whole seconds
+	p.follows("snapshot-save", "POD", "etcd-2")
+	if files := strings.Fields(p.types("ls *.db")); len(files) != 2 {
+		t.Errorf("two snapshots have left the files %v", files)
+	}
 	p.follows("stop-all")
-	p.restores("etcd-2.db")
+	p.restores(p.choosesACopy())
 	p.waitsUntilHealthy()
 
 	p.checkClaimsAre(claims)
 	p.types("test -s '" + p.volumeOf("data-etcd-2") + "/data/member/snap/db'")
+	p.checkTheToolStillOwnsTheTemplate()
+}
+
+// Without a probe, OrderedReady starts etcd-0 and etcd-1 first. The one has lost its data, and the other has missed
+// writes, so they would form a quorum without those writes.
+func TestTheRunbookRestoresIfOneMemberIsEmptyAndOneIsStale(t *testing.T) {
+	t.Parallel()
+	s := newTestbed(t, optionsWith(withoutPartition, withVersionOfEtcdutl, func(set *appsv1.StatefulSet) {
+		set.Spec.Template.Spec.Containers[0].ReadinessProbe = nil
+	}))
+	s.startEtcdroll()
+	s.waitConverged()
+	s.moveLeaderTo(2)
+	p := s.newPerson().withEtcdTools()
+	p.waitWrites()
+	p.runOutOfMemory(1)
+	p.types("etcdctl put precious yes")
+	p.losesData(0)
+
+	p.takesTheFirstSteps(2)
+	p.follows("stop-all")
+	p.copiesTheDatabase(0)
+	p.copiesTheDatabase(1)
+	p.reads("If any member has lost its data, [restore a snapshot]")
+	best := p.choosesACopy()
+	if !strings.HasPrefix(best, "etcd-2-") {
+		t.Fatalf("%s has the highest revision", best)
+	}
+
+	// A file that has lost its end must stop the loop, even without a hash.
+	p.types("head -c 20000 etcd-1-*-copy.db > damaged-copy.db")
+	out := p.runsTheRestorePods("damaged-copy.db", "/var/lib/etcd/failed")
+	p.checkContains(out, "FAILED", "kubectl logs restore-0")
+	if strings.Contains(out, "restore-1") {
+		t.Error("the loop has gone on after a failure")
+	}
+	p.types("kubectl logs restore-0 --all-containers && kubectl delete pod restore-0")
+
+	p.restores(best)
+	p.waitsUntilHealthy()
+	for index := range 3 {
+		p.checkContains(p.types("ETCDCTL_ENDPOINTS="+p.clientURL(index)+" etcdctl get precious"), "yes")
+	}
+}
+
+// etcd-2 is healthy on a template for which etcd-1 finds no node. Once all pods are gone, none could start on it.
+// kubectl apply deploys the StatefulSet.
+func TestTheRunbookStopsAllMembersAfterARolloutHasHaltedHalfWay(t *testing.T) {
+	t.Parallel()
+	if !shared.OnNodes() {
+		t.Skip("a test cannot load images into this cluster")
+	}
+	p := beforeDisaster(t).withEtcdTools()
+	p.handsOverTo(clientSideApply)
+	p.types("kubectl label pod etcd-1 room=yes")
+	p.applies(3, needsRoom)
+	p.waitFor("the rollout has not halted at etcd-1", func(v observer.View) bool {
+		return isHalted(v) && isUpdated(v, 2) && v.Pods[2].Up() && !v.Pods[1].Up()
+	})
+
+	p.takesTheFirstSteps(0, 2)
+	p.reads("**Revert a halted template,** even if a healthy member runs it")
+	p.applies(3, func(template *corev1.PodTemplateSpec) { template.Spec.Affinity = nil })
+	p.follows("stop-all")
+	p.copiesTheDatabase(1)
+	if revisions := p.checksTheCopies(); len(revisions) != 3 {
+		t.Fatalf("not all members have their data: %v", revisions)
+	}
+	p.createsTheStatefulSet()
+	p.waitsUntilHealthy()
+
+	p.checkTheToolStillOwnsTheTemplate()
 }
 
 // Two members crash, and nobody can log in to save a snapshot. Somebody has scaled to 0, which hangs, and has made each
@@ -77,12 +155,10 @@ func TestTheRunbookStopsAllMembersWhileTwoCrash(t *testing.T) {
 	}
 	p.checkClaimsAre(claims)
 
-	p.createsClaim("backup")
-	p.must(exec.CommandContext(p.ctx, "go", "build", "-o", p.home, "./testdata/cp").Run())
-	p.follows("copy-database", "POD", "etcd-0", "MOUNT_PATH", filepath.Dir(firstDataDir), "DATA_DIR", firstDataDir, "busybox:1.37", p.imageOf(filepath.Join(p.home, "cp")))
+	p.copiesTheDatabase(0)
 	p.types("kubectl delete pvc data-etcd-1")
 	p.createsClaim("data-etcd-1")
-	p.restores("etcd-0-copy.db, --skip-hash-check")
+	p.restores(p.choosesACopy())
 	p.waitsUntilHealthy()
 }
 
@@ -227,20 +303,124 @@ func (p *person) looksForChanges() string {
 	return p.follows("quorum-status") + p.types("kubectl etcdroll plan etcd -f statefulset.yaml || test $? = 2")
 }
 
+// reads fails unless the runbooks have these words. It is for a decision, which no block of commands shows.
+func (p *person) reads(words string) {
+	p.Helper()
+	page, err := os.ReadFile("../../docs/runbooks.md")
+	p.must(err)
+	if !strings.Contains(strings.Join(strings.Fields(string(page)), " "), words) {
+		p.Fatalf("the runbooks do not say %q", words)
+	}
+}
+
+// handsOverTo lets this command create the StatefulSet anew, so that its tool alone owns the fields. No pod restarts.
+func (p *person) handsOverTo(command string) {
+	p.Helper()
+	p.edits(locked)
+	p.types("kubectl delete statefulset etcd --cascade=orphan && " + command)
+	p.waitsUntilHealthy()
+}
+
+// handsOverToHelm installs a chart whose values are the manifest.
+func (p *person) handsOverToHelm() {
+	p.Helper()
+	var err error
+	p.helm, err = cluster.BuildProgram(p.ctx, "helm")
+	p.must(err)
+	p.types(`mkdir -p chart/templates && echo '{apiVersion: v2, name: etcd, version: 1.0.0}' > chart/Chart.yaml &&
+		echo '{{ toYaml .Values }}' > chart/templates/statefulset.yaml`)
+	p.handsOverTo(p.helm + " install etcd chart --values statefulset.yaml")
+}
+
+func locked(set *appsv1.StatefulSet) {
+	set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(*set.Spec.Replicas)}
+}
+
+func (p *person) deploys() {
+	p.Helper()
+	if p.helm == "" {
+		p.follows("create-with-kubectl")
+		return
+	}
+	p.follows("create-with-helm", "helm", p.helm, "RELEASE", "etcd", "CHART", "chart", "values.yaml", "statefulset.yaml")
+}
+
+// checkTheToolStillOwnsTheTemplate changes one field and removes another. If something else had created the
+// StatefulSet, the first would be a conflict for Helm 4, and kubectl apply would silently skip the second.
+func (p *person) checkTheToolStillOwnsTheTemplate() {
+	p.Helper()
+	p.types("kubectl etcdroll pause etcd")
+	p.edits(func(set *appsv1.StatefulSet) {
+		set.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(31))
+		set.Spec.Template.Spec.Containers[0].Resources.Limits = nil
+	})
+	p.deploys()
+	const fields = "{.spec.template.spec.terminationGracePeriodSeconds}{.spec.template..limits}"
+	if got := p.types("kubectl get statefulset etcd -o jsonpath='" + fields + "'"); got != "31" {
+		p.Errorf("the grace period and the limits are %s", got)
+	}
+}
+
+// createsTheStatefulSet follows "The StatefulSet was deleted".
 func (p *person) createsTheStatefulSet() {
 	p.Helper()
-	p.follows("create-deleted-statefulset")
+	p.edits(locked)
+	p.deploys()
 	p.waitFor("Kubernetes has not seen the new StatefulSet", func(v observer.View) bool {
 		return !v.Set.Deleted && v.Set.Generation == 1 && v.Set.ObservedGeneration == 1
 	})
 }
 
-// restores takes the last two steps of "Restore a snapshot".
-func (p *person) restores(snapshot string) {
+func (p *person) copiesTheDatabase(index int) {
+	p.Helper()
+	p.follows("copy-database", "POD", p.set.PodName(index), "busybox:1.37", p.busybox(),
+		"MOUNT_PATH", filepath.Dir(firstDataDir), "DATA_DIR", firstDataDir)
+}
+
+// checksTheCopies returns the revision of each file that is sound and has keys.
+func (p *person) checksTheCopies() map[string]int {
+	p.Helper()
+	table := regexp.MustCompile(`(?m)^(\S+\.db)\n(?:[^\w\n].*\n)+?\W+[0-9a-f]+\W+([1-9]\d*)\W+[1-9]`)
+	revisions := map[string]int{}
+	for _, found := range table.FindAllStringSubmatch(p.follows("check-copies"), -1) {
+		revision, err := strconv.Atoi(found[2])
+		p.must(err)
+		revisions[found[1]] = revision
+	}
+	return revisions
+}
+
+func (p *person) choosesACopy() (best string) {
+	p.Helper()
+	p.reads("the members' copy with the highest revision")
+	revisions := p.checksTheCopies()
+	for file, revision := range revisions {
+		if revision > revisions[best] {
+			best = file
+		}
+	}
+	if best == "" {
+		p.Fatal("no copy is sound")
+	}
+	return best
+}
+
+// runsTheRestorePods takes step 4 of "Restore a snapshot".
+func (p *person) runsTheRestorePods(file, dataDir string) string {
 	p.Helper()
 	image := p.imageOf(filepath.Join(etcdToolsDir(), "etcdutl")) // the images of etcd on these nodes have only the server
-	out := p.follows("restore-snapshot", "IMAGE", image, "SNAPSHOT", snapshot, "MOUNT_PATH", filepath.Dir(restoredDataDir), "NEW_DIR", restoredDataDir)
-	if strings.Count(out, "condition met") != 3 {
+	flags := "--mark-compacted"
+	if strings.HasSuffix(file, "-copy.db") {
+		flags += ", --skip-hash-check"
+	}
+	return p.follows("restore-snapshot", "IMAGE", image, "busybox:1.37", p.busybox(), "--mark-compacted", flags,
+		"SNAPSHOT", file, "MOUNT_PATH", filepath.Dir(dataDir), "NEW_DIR", dataDir)
+}
+
+// restores takes the last two steps of "Restore a snapshot".
+func (p *person) restores(file string) {
+	p.Helper()
+	if strings.Count(p.runsTheRestorePods(file, restoredDataDir), "Completed") != 3 {
 		p.Fatal("not all volumes were restored")
 	}
 	p.edits(etcdset.Template(withDataDir(restoredDataDir)))
@@ -302,12 +482,21 @@ func (p *person) tiesToAMissingNode(volume string) (nodeIsBack func()) {
 	return func() { p.kubectl("label", "nodes", "--all", p.zoneLabel()+"=back") }
 }
 
-// imageOf gives the nodes an image with this program.
-func (p *person) imageOf(program string) string {
+// imageOf gives the nodes an image with these programs, once for each test.
+func (p *person) imageOf(programs ...string) string {
 	p.Helper()
-	image := "registry.local/" + filepath.Base(program) + ":" + p.namespace
-	p.must(shared.NodesCommand(p.ctx, "load", image+"="+program))
+	image := "registry.local/" + filepath.Base(programs[0]) + ":" + p.namespace
+	if !slices.Contains(p.images, image) {
+		p.must(shared.LoadImage(p.ctx, image, programs...))
+		p.images = append(p.images, image)
+	}
 	return image
+}
+
+// busybox returns an image with the programs that the runbooks need from it, because the nodes cannot pull one.
+func (p *person) busybox() string {
+	p.Helper()
+	return p.imageOf("/bin/sh", "/bin/cat", "/bin/sleep", "/bin/tar", "/usr/bin/tail")
 }
 
 func (p *person) createsClaim(name string) {

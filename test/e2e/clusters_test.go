@@ -47,7 +47,11 @@ func runOnTwoClusters() (exitCode int) {
 		if own := flag.Lookup("test.skip").Value.String(); own != "" {
 			skip += "|" + own
 		}
-		exitCode = max(exitCode, cluster.RunInNew(os.Stderr, c.cache, []string{"-test.skip=" + skip}))
+		var programs []string
+		if c.cache == dnscache.Fast { // a runbook needs it, and no guarantee does
+			programs = []string{"helm"}
+		}
+		exitCode = max(exitCode, cluster.RunInNew(os.Stderr, c.cache, []string{"-test.skip=" + skip}, programs...))
 	}
 	return exitCode
 }

@@ -25,6 +25,8 @@ type person struct {
 	home         string
 	placeholders []string // pairs of a placeholder of the documents and its value
 	lastOutput   string   // of the last command that was pasted
+	helm         string   // the program, if it deploys the StatefulSet in place of kubectl
+	images       []string // that the nodes have got for this test
 }
 
 func (s *testbed) newPerson() *person {

@@ -25,7 +25,7 @@ var All = []Sabotage{
 		mutations.Of("The pod to replace is asked last before the write."),
 	}, hasSeveralMembers},
 	{"waiting", "A pod is taken down only after the previous one is back and all others are healthy.", "I1", []mutations.Edit{
-		{Func: "pkg/roll.replacedPod", First: "if s := v.rec.Step; s.replaces() && !v.o.Pod(s.Index).Missing() { return Decision{}, false }"},
+		{Func: "pkg/roll.replacedPod", First: "if s := v.rec.Step; s.Replaces() && !v.o.Pod(s.Index).Missing() { return Decision{}, false }"},
 		{Func: "pkg/roll.failedGates", First: "return Decision{}, false"},
 		{Func: "pkg/roll.forbiddenDeletion", First: "return Decision{}, false"},
 		mutations.Of("Every gate is asked again until the pod is replaced."),
@@ -33,7 +33,7 @@ var All = []Sabotage{
 	}, hasSeveralMembers},
 	{"lock", "The StatefulSet is locked as soon as the new pod exists.", "I3", []mutations.Edit{
 		{Func: "pkg/roll.unlockedStatefulSet", First: "if s := v.rec.Step; !v.o.allOnTarget() && (!s.loweredPartition() || s.PartitionChanged || !v.o.Pod(s.Index).Missing() && !s.isOldPod(v.o.Pod(s.Index))) { return Decision{}, false }"},
-		{Func: "pkg/roll.Record.endReplacement", First: "o.Set.Partition = o.Set.Replicas"},
+		{Func: "pkg/roll.endReplacement", First: "o.Set.Partition = o.Set.Replicas"},
 	}, hasPartition},
 	{"health", "The StatefulSet is marked as converged only after every pod is Ready for the cooldown and healthy, and Kubernetes has finished its update.", "I8", []mutations.Edit{
 		{Func: "pkg/roll.converging", First: "if v.o.allOnTarget() && v.o.Probed { return v.markConverged(), true }"},

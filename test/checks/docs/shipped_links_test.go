@@ -68,6 +68,7 @@ var shippedLinks = []string{
 	"docs/runbooks.md#set-the-flags-for-a-new-member",
 	"docs/runbooks.md#stop-all-members",
 	"docs/runbooks.md#the-members-have-different-data",
+	"docs/runbooks.md#the-statefulset-was-deleted",
 	"docs/security.md",
 	"docs/security.md#network",
 }

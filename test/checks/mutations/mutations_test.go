@@ -55,7 +55,7 @@ func logResults(t *testing.T, results []string) {
 // This quick test checks the list without running the mutated product: each function exists, and each test belongs
 // to the case in test/checks/cases.
 func TestEveryNamedCaseHasAMutationThatCanBeMade(t *testing.T) {
-	cases, err := os.ReadFile(filepath.Join(Root, "test", "cases", "README.md"))
+	cases, err := os.ReadFile(filepath.Join(Root, "test", "checks", "cases", "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
