@@ -12,7 +12,7 @@
 #   the rollout then halts even if the pod has never started.
 # - The downward API gives the pod the annotation etcdroll.dev/revision, and for hooks.afterEach etcdroll.dev/pod.
 # - Give the pod no label that etcd's Service or PodDisruptionBudget selects, or they take it for a member.
-# - Print no passwords: with FallbackToLogsOnError, the message of a halt quotes the log.
+# - Print no passwords: with FallbackToLogsOnError, each user who may read the pod sees the end of its log.
 # - concurrencyPolicy does not apply to a hook, so a scheduled run of the CronJob can overlap with it.
 # - hooks.before waits for a maintenance window. hooks.afterEach also runs after the window has closed, for a member that
 #   has already restarted.

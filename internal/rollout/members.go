@@ -54,24 +54,14 @@ type Doubt struct {
 	// ID is what a resume must name. It changes with the rest, so that a late request cannot end a newer Doubt.
 	ID string `json:"id"`
 
-	// Sick has the members that were not healthy, by the UID of their pod. So a new pod ends an entry.
-	Sick map[string]Symptom `json:"sick,omitempty"`
+	// Sick has the UIDs of the pods whose members were not healthy. So a new pod ends an entry.
+	Sick []string `json:"sick,omitempty"`
 
 	// Faults are about etcd as a whole. They hold every voter, and no new pod ends one.
 	Faults []ClusterFault `json:"faults,omitempty"`
 }
 
-// Symptom says how a member was seen to be sick, and so which reading can show its recovery.
-type Symptom string
-
-const (
-	// NotServing is a member that did not serve or was behind. It has recovered when it serves and has caught up.
-	NotServing Symptom = "notServing"
-	// NotAnswering is a member that was silent or without its leader while the others rejected the credentials. No reading
-	// with those credentials can show it serve, so it has recovered when it answers like the others.
-	NotAnswering Symptom = "notAnswering"
-)
-
+// ClusterFault is a fault that no single member is known to have.
 type ClusterFault string
 
 const (

@@ -52,6 +52,8 @@ var credentialForms = []*regexp.Regexp{
 var loginForms = []*regexp.Regexp{
 	// In a URL, the digits after a colon may be a port, and an @ may lead the digest of an image.
 	regexp.MustCompile(`(?P<before>://[^\s/:@\[]*:)(?:[^\s/]+|\d*[^\d\s/,@"][^\s@"]*)(?P<after>@)`),
+	// etcd cannot parse a password with spaces, so it is all the more likely to be in a message.
+	regexp.MustCompile(`(?P<before>://[^\s/:@\[]*:)\d*[^\d\s/,;:@"][^/,;@"\n]*(?P<after>@)`),
 	regexp.MustCompile(`(?P<before>\b(?:https?|s3|ssh|git)://)[^\s/:@]+(?P<after>@)`),
 }
 

@@ -73,7 +73,7 @@ func TestNoCommandPrintsThePasswordOfAURL(t *testing.T) {
 		return name
 	}
 	// With the long one, a message is cut before the @. With the others, etcd cannot parse the URL, or finds another host.
-	for _, login := range []string{"root:sesame7@", "root:sesame" + strings.Repeat("7", 600) + "@", "root:sesame%zz@", "root:a/sesame@"} {
+	for _, login := range []string{"root:sesame7@", "root:sesame" + strings.Repeat("7", 600) + "@", "root:sesame%zz@", "root:a/sesame@", "root:open sesame@"} {
 		for _, at := range urls {
 			secret := file(plain[:at[1]] + login + plain[at[1]:])
 			for _, args := range [][]string{

@@ -1,7 +1,6 @@
 package roll
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,9 +40,8 @@ func noteDoubt(r *rollout.Record, o *Observed) {
 	}
 	now := rollout.Doubt{ID: "doubt-" + strconv.FormatInt(r.Seq, 10)}
 	for i, pod := range o.Pods {
-		if s := o.symptomOf(i, before.Sick[pod.UID]); s != "" {
-			now.Sick = copied(now.Sick)
-			now.Sick[pod.UID] = s
+		if o.countsAsSick(i, slices.Contains(before.Sick, pod.UID)) {
+			now.Sick = append(now.Sick, pod.UID)
 		}
 	}
 	for _, f := range faultReadings {
@@ -54,27 +52,30 @@ func noteDoubt(r *rollout.Record, o *Observed) {
 	switch {
 	case len(now.Sick)+len(now.Faults) == 0:
 		r.Doubt = nil
-	case !maps.Equal(now.Sick, before.Sick) || !slices.Equal(now.Faults, before.Faults):
+	case !slices.Equal(now.Sick, before.Sick) || !slices.Equal(now.Faults, before.Faults):
 		r.Doubt = &now
 	}
 }
 
-// symptomOf is "" unless this reading shows the member to be sick, or says nothing against the earlier symptom.
-func (o *Observed) symptomOf(i int, earlier rollout.Symptom) rollout.Symptom {
+// countsAsSick says that this reading shows the member to be sick, or says nothing against an earlier one that has.
+func (o *Observed) countsAsSick(i int, wasSick bool) bool {
 	m := o.Member(i)
 	keepsUp := snapshot.Lag(o.Snapshot, m) == 0
-	onlyRejects := rejectsCredentials(m) && (!m.Reached || m.Leader != 0 && keepsUp)
 	switch {
-	case o.isSeenHealthy(i), onlyRejects && earlier == rollout.NotAnswering:
-		return ""
-	case onlyRejects, serves(m) && !m.Learner && keepsUp: // the second lacks only the leader's index to compare with
-		return earlier
+	case o.isSeenHealthy(i):
+		return false
+	case rejectsCredentials(m) && (!m.Reached || m.Leader != 0 && keepsUp):
+		// A member that is cut off can reject credentials too, so this shows no recovery.
+		return wasSick
+	case serves(m) && !m.Learner && keepsUp: // only the leader's index is missing, to compare with
+		return wasSick
+	case m.Reached && m.Leader == 0 && !o.Pod(i).Missing():
+		// etcd answers no client before it has joined. So however new its pod is, this member has lost its peers since.
+		return true
 	case !o.anyPod(o.hasAnswered), !o.hasHadTimeToJoin(i):
-		return earlier
-	case earlier != rollout.NotServing && !o.hasQuorum() && slices.ContainsFunc(o.Members, rejectsCredentials):
-		return rollout.NotAnswering
+		return wasSick
 	}
-	return rollout.NotServing
+	return true
 }
 
 func (o *Observed) isSeenHealthy(i int) bool {
@@ -184,7 +185,7 @@ func (v *view) whyDoubted(index int) string {
 	}
 	// The only sick member may go, because all others were healthy. Of two, one may still be needed for the quorum.
 	for i, pod := range v.o.Pods {
-		if blind && i != index && doubt.Sick[pod.UID] != "" {
+		if blind && i != index && slices.Contains(doubt.Sick, pod.UID) {
 			seen = append(seen, v.o.Set.PodName(i)+" was not healthy")
 		}
 	}

@@ -151,8 +151,9 @@ func TestAMemberThatIsSilentWhileOthersRejectTheCredentialsHoldsADrain(t *testin
 		if mayGo(o, 1) || mayGo(with(o, blind), 1) || !mayGo(o, 2) {
 			t.Errorf("problem %d: %+v", problem, o.Record.Doubt)
 		}
-		if !mayGo(with(o, cutOffFromAll(problem)), 1) {
-			t.Errorf("problem %d: the member answers like the others, and still holds the drain", problem)
+		// Without any credentials, also a member that is cut off rejects a request at once.
+		if mayGo(with(o, cutOffFromAll(problem)), 1) || !mayGo(with(o, readsHealthy), 1) {
+			t.Errorf("problem %d: only a reading that sees the member healthy may end the doubt", problem)
 		}
 	}
 }
@@ -164,6 +165,17 @@ func TestANewPodCountsAsSickOnlyAfterTheHealthTimeout(t *testing.T) {
 		if mayGo(with(seen, blind, later(time.Hour)), 1) == holds {
 			t.Errorf("seen after %s: %+v", age, seen.Record.Doubt)
 		}
+	}
+}
+
+// Case SS-52 in test/checks/cases.
+func TestANewMemberThatHasLostItsLeaderCountsAsSickAtOnce(t *testing.T) {
+	losesLeader := func(o *Observed) {
+		o.Members[2].Leader, o.Members[2].Read, o.Members[2].Problem = 0, snapshot.No, snapshot.TimedOut
+	}
+	seen := afterStep(with(onePodReplaced(), later(20*time.Second), losesLeader))
+	if mayGo(with(seen, blind, later(time.Hour)), 1) {
+		t.Errorf("%+v", seen.Record.Doubt)
 	}
 }
 

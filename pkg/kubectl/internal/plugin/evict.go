@@ -116,6 +116,10 @@ func BlindFunction(o roll.Observed) string {
 	if checked.IsZero() || o.Record.UID != o.Set.UID {
 		return ""
 	}
-	return fmt.Sprintf("etcdroll's function cannot connect to any member of %s/%s (noted %s ago), so rollouts stop, and drains go on "+
-		"without a check of the members", o.Set.Namespace, o.Set.Name, max(0, o.Now.Sub(checked)).Truncate(time.Second))
+	drains := "drains go on without a check of the members"
+	if o.Record.Doubt != nil {
+		drains = "a fault that it has seen before still holds drains"
+	}
+	return fmt.Sprintf("etcdroll's function cannot connect to any member of %s/%s (noted %s ago), so rollouts stop, and %s",
+		o.Set.Namespace, o.Set.Name, max(0, o.Now.Sub(checked)).Truncate(time.Second), drains)
 }
