@@ -127,6 +127,14 @@ type Record struct {
 	History []Summary `json:"-"`
 }
 
+// LastFinished is the revision of the last rollout that has finished; "" if it is unknown.
+func (r Record) LastFinished() string {
+	if r.Done {
+		return r.Target
+	}
+	return r.Base
+}
+
 // OpenMove is the leader move whose result is not known yet; the zero value when there is none.
 func (r Record) OpenMove() UnconfirmedMove {
 	switch step := r.Step; {

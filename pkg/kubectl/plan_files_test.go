@@ -43,7 +43,7 @@ type shownProposal struct {
 	PodsToReplace []string
 	LeaderMoves   int
 	Warnings      []string
-	Findings      []struct{ Finding string }
+	Findings      []struct{ Finding, What string }
 }
 
 func propose(t *testing.T, cluster *testCluster, files string) (p shownProposal, findings string) {

@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // withSpec sets fields of the spec from YAML, and removes those that are null.
@@ -291,6 +293,9 @@ func TestANewNumberOfReplicasIsFollowedToTheMembersAndTheirClaims(t *testing.T) 
 	const three, third = "replicas: 3", ",etcd-2=http://etcd-2.etcd.db.svc:2380"
 	const deletes = "\n  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}"
 	with := func(pairs ...string) string { return exampleWith(t, pairs...) }
+	hook := func(command string) []string {
+		return []string{"        volumeMounts:", "        lifecycle: {preStop: {exec: {command: " + command + "}}}\n        volumeMounts:"}
+	}
 	joins := []string{"      containers:", "      initContainers: [{name: join, image: tools, command: [sh, -c, 'etcdctl member add x']}]\n      containers:"}
 	for name, test := range map[string]struct {
 		newer, older string
@@ -299,6 +304,11 @@ func TestANewNumberOfReplicasIsFollowedToTheMembersAndTheirClaims(t *testing.T) 
 		"a stop": {with(three, "replicas: 0"), with(), outcome{warning: "stops all members"}},
 		"a stop without volumes": {with(three, "replicas: 0", "=/var/lib/etcd", "=/tmp"), with("=/var/lib/etcd", "=/tmp"),
 			outcome{warning: "data goes with their pods"}},
+		"a stop that runs a harmful hook": {with(append(hook("[etcdctl, member, remove, a1]"), three, "replicas: 0")...),
+			with(hook("[etcdctl, member, remove, a1]")...), outcome{finding: "StopHarmsMembers"}},
+		"a stop that runs an unread hook": {with(append(hook("[/stop.sh]"), three, "replicas: 0")...), with(hook("[/stop.sh]")...),
+			outcome{warning: "of this StatefulSet, and preStop"}},
+		"a pod fewer":                {with(three, "replicas: 2"), with(), outcome{warning: "one more pod that stops ends the quorum"}},
 		"a stop that deletes claims": {with(three, "replicas: 0"+deletes), with(), outcome{finding: "ClaimsDeleted"}},
 		"a stop that retains again":  {with(three, "replicas: 0"), with(three, three+deletes), outcome{warning: "stops all members"}},
 		"a member loses its claim":   {with(three, "replicas: 2"+deletes), with(three, three+deletes), outcome{finding: "ClaimsDeleted"}},
@@ -363,6 +373,9 @@ func TestASleepingStatefulSetIsComparedWithWhatItsMembersLastRan(t *testing.T) {
 		live := appliedByKubectl(asleep, moved)
 		live.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
 		live.Status.CurrentRevision, live.Status.UpdateRevision = newRevision, newRevision
+		// The function has begun a rollout for the moved directory, and is blocked.
+		delete(live.Annotations, keys.AnnotationConvergedRevision)
+		live.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":10,"target":"` + newRevision + `","base":"` + oldRevision + `"}`
 		want.check(t, manifest, inCluster(t, newTestCluster(live, revision(oldRevision, 1), revision(newRevision, 2, moved)), manifest))
 	}
 }
@@ -412,4 +425,54 @@ func TestWhiteSpaceInAFlagCountsAsItDoesForEtcd(t *testing.T) {
 	running := exampleWith(t, "--data-dir=/var/lib/etcd/data", `"--data-dir=/var/lib/etcd/data\n"`)
 	outcome{finding: "DataMoves"}.check(t, "the line end goes", inFiles(t, exampleWith(t), running))
 	outcome{}.check(t, "the line end stays", inFiles(t, strings.Replace(running, "v3.6.16", "v3.6.17", 1), running))
+}
+
+func TestThePodOfARemovedMemberMayFailAndGo(t *testing.T) {
+	for voters, wantsRefusal := range map[int]bool{2: false, 3: true} {
+		crashed := newPod(2, oldRevision)
+		crashed.Status.Conditions = nil
+		cluster := newTestCluster(appliedByKubectl(), newPod(0, oldRevision), newPod(1, oldRevision), crashed)
+		for i := range cluster.members {
+			cluster.members[i].Peers, cluster.members[i].Leader = peers(voters), memberID(0)
+		}
+		cluster.members[2] = snapshot.Member{}
+		p := inCluster(t, cluster, asManifest(withSpec(t, "replicas: 2"), withArguments("--log-level=debug")))
+		blamesPod := strings.Contains(fmt.Sprint(p.Findings), "etcd-2")
+		if blamesPod != wantsRefusal || !slices.Equal(slices.Sorted(slices.Values(p.PodsToReplace)), []string{"etcd-0", "etcd-1"}) {
+			t.Errorf("%d voters: %s", voters, cluster.out.String())
+		}
+	}
+}
+
+func TestANullRemovesAFieldThatAnotherToolHasSet(t *testing.T) {
+	noReplicas := withSpec(t, "replicas: null")
+	for null, want := range map[string]outcome{
+		`"updateStrategy":{}`:                     {},
+		`"updateStrategy":{},"replicas":null`:     {finding: "TooFewReplicas"},
+		`"updateStrategy":null`:                   {finding: "PartitionUnlocks"},
+		`"updateStrategy":{"rollingUpdate":null}`: {finding: "PartitionUnlocks"},
+	} {
+		live := appliedByKubectl(noReplicas)
+		live.Spec.Replicas = new(int32(3))
+		manifest := strings.Replace(asManifest(noReplicas, withArguments("--log-level=debug")), `"updateStrategy":{}`, null, 1)
+		want.check(t, null, inCluster(t, newTestCluster(withPods(live, oldRevision)...), manifest))
+	}
+}
+
+func TestFilesWithoutTheLabelStillShowALockThatGoes(t *testing.T) {
+	with := func(strategy string) string { return exampleWith(t, "replicas: 3", "replicas: 3"+strategy) }
+	locked := with("\n  updateStrategy: {rollingUpdate: {partition: 3}}")
+	outcome{warning: "If you have adopted"}.check(t, "dropped", inFiles(t, with(""), locked))
+	outcome{warning: "If you have adopted"}.check(t, "lowered", inFiles(t, strings.Replace(locked, "partition: 3", "partition: 0", 1), locked))
+	outcome{}.check(t, "kept", inFiles(t, strings.Replace(locked, "v3.6.16", "v3.6.17", 1), locked))
+}
+
+func TestAServiceMustKeepTheNamesOfAMajority(t *testing.T) {
+	service := func(selector string) string {
+		return "{apiVersion: v1, kind: Service, metadata: {name: etcd}, spec: {clusterIP: None, selector: {" + selector + "}}}"
+	}
+	got := inFiles(t, asManifest()+service("statefulset.kubernetes.io/pod-name: etcd-0"), asManifest()+service("app: etcd"))
+	if !strings.Contains(fmt.Sprint(got.Findings), "a majority of the members") {
+		t.Error(got)
+	}
 }

@@ -167,10 +167,13 @@ func TestPlanWarnsOfAProtectionOrAVolumeThatTheFilesLose(t *testing.T) {
 		"it allows two":           {budget("etcd", "maxUnavailable: 50%"), one, "PodDisruptionBudget b"},
 		"it selects other pods":   {budget("kv", "maxUnavailable: 1"), one, "PodDisruptionBudget b"},
 		"it is written otherwise": {budget("etcd", "minAvailable: 2"), one, ""},
+		"a second one":            {one + "\n---\n" + strings.Replace(one, "name: b", "name: c", 1), one, "b and c select the same pod"},
 		"a member's claim goes":   {"", fmt.Sprintf(claim, "data-etcd-1"), "PersistentVolumeClaim data-etcd-1"},
 		"another claim goes":      {"", fmt.Sprintf(claim, "backup"), ""},
 		"the namespace goes":      {"", "apiVersion: v1\nkind: Namespace\nmetadata: {name: db}", "Namespace db"},
 	} {
 		outcome{warning: test.warning}.check(t, name, inFiles(t, asManifest()+test.newer, asManifest()+test.older))
 	}
+	two := budget("etcd", "minAvailable: 2")
+	outcome{warning: "never let a pod stop"}.check(t, "fewer replicas", inFiles(t, asManifest(withSpec(t, "replicas: 2"))+two, asManifest()+two))
 }

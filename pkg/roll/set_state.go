@@ -45,13 +45,10 @@ func (o Observed) StandsStill() bool {
 
 // base is the revision that the pods ran before this rollout and those that it has superseded; "" if it is unknown.
 func (o Observed) base() string {
-	switch r := o.Record; {
-	case !o.ownsRecord():
+	if !o.ownsRecord() {
 		return ""
-	case r.Done:
-		return r.Target
 	}
-	return o.Record.Base
+	return o.Record.LastFinished()
 }
 
 // Blocked says that a precondition was missing when etcdroll last checked.

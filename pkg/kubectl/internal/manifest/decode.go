@@ -119,7 +119,7 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	if o.mend(e, u, twice) {
 		twice = nil
 	}
-	e.words = fmt.Sprint(u.Object)
+	e.words, e.written = fmt.Sprint(u.Object), u.Object
 	object, unknown, err := convert(e.kind, u.Object)
 	if set, isSet := object.(*appsv1.StatefulSet); isSet && err == nil && !slices.ContainsFunc(twice, mayHideEtcd) {
 		set.Namespace, e.readings = namespace, []*appsv1.StatefulSet{set}

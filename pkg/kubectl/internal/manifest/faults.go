@@ -26,6 +26,8 @@ type entry struct {
 	object   metav1.Object
 	fault    error
 
+	// written is the object before its conversion, which takes a null for a field that is left out.
+	written map[string]any
 	// unknownFields is the note on the fields that its type lacks.
 	unknownFields string
 	// mended is the fault that ObjectsBefore has removed.

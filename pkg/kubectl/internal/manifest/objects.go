@@ -6,6 +6,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // Objects are the objects in the files, as far as etcdroll needs their kinds.
@@ -55,6 +56,21 @@ func (o Objects) StatefulSets() []*appsv1.StatefulSet {
 		}
 	}
 	return sets
+}
+
+// IsNull says that the manifest of the StatefulSet has null for the field, or for what encloses it. A chart renders that
+// for a value that is missing.
+func (o Objects) IsNull(set *appsv1.StatefulSet, path []string) bool {
+	e := o.byID[id{kindStatefulSet, set.Namespace, set.Name}]
+	if e == nil {
+		return false
+	}
+	for length := range path {
+		if value, isWritten, _ := unstructured.NestedFieldNoCopy(e.written, path[:length+1]...); isWritten && value == nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *entry) statefulSet() *appsv1.StatefulSet {

@@ -69,9 +69,9 @@ func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) advice.Advice {
 		if !c.Set.Outdated(r.Pod) {
 			continue
 		}
-		switch risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); {
+		switch risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk().What; {
 		case risk == "":
-		case e.memberOn(c.Set.UpdateRevision, r.Index).StopRisk() != "": // a replacement would gain nothing
+		case e.memberOn(c.Set.UpdateRevision, r.Index).StopRisk().What != "": // a replacement would gain nothing
 			return advice.Say(keepLocked+r.Name+" may not survive a restart: "+risk+".").
 				Run("To see why", "kubectl etcdroll adopt NAME --dry-run=client")
 		default:

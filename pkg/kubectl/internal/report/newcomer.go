@@ -115,7 +115,7 @@ func (e *Evidence) isAboutTemplate(c diagnosis.Cluster, r diagnosis.Row, moves b
 	}
 	current, update := e.memberOn(c.Set.CurrentRevision, r.Index), e.memberOn(c.Set.UpdateRevision, r.Index)
 	goesElsewhere := podspec.Placement(&current.Set.Spec.Template.Spec) != podspec.Placement(&update.Set.Spec.Template.Spec)
-	shedsHook := current.StopRisk() != "" && update.StopRisk() == ""
+	shedsHook := current.StopRisk().What != "" && update.StopRisk().What == ""
 	return shedsHook || moves && goesElsewhere
 }
 

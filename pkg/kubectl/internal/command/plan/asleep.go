@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
@@ -44,7 +45,7 @@ func judgeSleeping(ctx context.Context, cluster *plugin.Cluster, c change, writt
 	s := sides{newer: c.files, flags: cluster.Flags, isOlderOfCluster: true}
 	// The template in the cluster may be a mistake that no member has run yet, or one that this change reverts.
 	earlier, _ := revisions.Read(ctx, cluster, c.live)
-	s.lastRun = earlier[c.live.Annotations[keys.AnnotationConvergedRevision]]
+	s.lastRun = earlier[stored.Read(c.live.Annotations).Record.LastFinished()]
 	s.older = objectsOf(ctx, cluster, c.live, c.proposed, c.asAwake(ctx, s.lastRun))
 	one := pair{newer: written, older: c.live}
 	p, _, err := s.judgeTemplates(ctx, one)

@@ -103,6 +103,13 @@ func judgeRunning(ctx context.Context, c *plugin.Cluster, change change) (propos
 		limited.MayReadSecret, limited.Rehearse = view.MayRead, view.Rehearses()
 	}
 	observed, _, err := limited.Measure(ctx, target)
+	if err == nil && change.followsMemberList(observed.Snapshot) {
+		// The pods of the removed members fail, and this change is their cure.
+		change.shrunk = withReplicas(change.live, int32(podspec.Replicas(change.proposed)))
+		change.shrunk.Status.Replicas = *change.shrunk.Spec.Replicas
+		observer.API, limited.API = change.after(earlier), change.after(earlier)
+		observed, _, err = limited.Measure(ctx, target)
+	}
 	if err != nil {
 		return proposal{}, err
 	}

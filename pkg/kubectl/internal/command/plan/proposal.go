@@ -145,12 +145,14 @@ type change struct {
 	isInCluster bool
 	// awake is live as its members last ran, and as the gates see it; nil unless live has 0 replicas.
 	awake *appsv1.StatefulSet
+	// shrunk is live without the pods that the change deletes; nil unless etcd has already removed their members.
+	shrunk *appsv1.StatefulSet
 	// hasLockPolicy says that admission is known to protect the partition. It costs requests.
 	hasLockPolicy func() bool
 }
 
 func newChange(present observe.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
-	proposed, fates := withKeptFields(live, withFieldsOfOthers(live, written))
+	proposed, fates := withKeptFields(live, withFieldsOfOthers(live, written), files)
 	differences.AddDerivedDefaults(&proposed.Spec.Template.Spec, lastApplied(live).Spec.Template.Spec)
 	return change{present: present, files: files, live: live, proposed: proposed, fates: fates, hasLockPolicy: func() bool { return false }}
 }
@@ -163,12 +165,16 @@ func (c change) isUnguarded() bool {
 // set allowDowntime. The gate then notes the interruption.
 func (c change) predict(observed *observe.Observation) roll.Forecast {
 	observed.Limits.AllowDowntime = observed.Limits.AllowDowntime || c.isUnguarded()
-	return roll.Predict(observed.Observed)
+	forecast := roll.Predict(observed.Observed)
+	if replicas := podspec.Replicas(c.proposed); replicas > 0 { // a pod that the change deletes is not replaced
+		forecast.Order = slices.DeleteFunc(forecast.Order, func(index int) bool { return index >= replicas })
+	}
+	return forecast
 }
 
 // after returns the cluster as it would be after the change.
 func (c change) after(earlier revisions.List) overlay {
-	return overlay{API: c.present, set: afterApply(cmp.Or(c.awake, c.live), c.proposed, earlier), files: c.files}
+	return overlay{API: c.present, set: afterApply(cmp.Or(c.awake, c.shrunk, c.live), c.proposed, earlier), files: c.files}
 }
 
 // memberBefore and memberAfter read the template of each side, with the ConfigMaps of that side.

@@ -24,9 +24,17 @@ const (
 	removeAMember = runbook.Address + "remove-a-member"
 )
 
+// memberList is empty without a leader.
+func memberList(now snapshot.Snapshot) []snapshot.Peer { return now.Member(now.LeaderIndex()).Peers }
+
+// followsMemberList says that the change lowers the replicas to the number of members that etcd has left.
+func (c change) followsMemberList(now snapshot.Snapshot) bool {
+	after := podspec.Replicas(c.proposed)
+	return after > 0 && after < podspec.Replicas(c.live) && after == len(memberList(now))
+}
+
 func (p *proposal) judgeReplicas(ctx context.Context, c change, now snapshot.Snapshot) {
-	// Without a leader, the member list is not known, and is empty.
-	listed := now.Member(now.LeaderIndex()).Peers
+	listed := memberList(now)
 	switch before, after := podspec.Replicas(c.live), podspec.Replicas(c.proposed); {
 	case before == after:
 	case before == 0:
@@ -47,11 +55,18 @@ func (p *proposal) judgeStop(ctx context.Context, c change) {
 			"with 0 replicas and whenScaled: Delete, Kubernetes would delete the claims of all members, and with them their data")
 		return
 	}
-	text := "with 0 replicas, Kubernetes stops all members of this StatefulSet"
-	if c.memberBefore(ctx, 0).Files().Ephemeral {
-		text += ". Their data goes with their pods, because no persistent volume has it"
+	const stops = "with 0 replicas, Kubernetes stops all members of this StatefulSet"
+	m := c.memberBefore(ctx, 0)
+	switch risk := m.StopRisk(); {
+	case m.Files().Ephemeral:
+		p.warn(stops + ". Their data goes with their pods, because no persistent volume has it")
+	case risk.What == "":
+		p.warn(stops)
+	case risk.Script != "": // it cannot be read, which proves no harm
+		p.warn(stops + ", and " + risk.What)
+	default:
+		p.find("StopHarmsMembers", "first remove the hook ("+podspec.StopHookGuide+")", "%s, and %s", stops, risk.What)
 	}
-	p.warn(text)
 }
 
 func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []snapshot.Peer) {
@@ -79,8 +94,14 @@ func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []snapsh
 	if losesClaims {
 		pods += ", and the claims too, because of whenScaled: Delete"
 	}
-	p.warn("with fewer replicas, Kubernetes deletes " + pods +
-		". That does not change etcd's member list, unless a script does (" + removeAMember + ")")
+	text := "with fewer replicas, Kubernetes deletes " + pods
+	if c.shrunk == nil {
+		text += ". That does not change etcd's member list, unless a script does (" + removeAMember + ")"
+	}
+	if voters > after.Replicas && after.Replicas == quorum.OfList(voters) {
+		text += fmt.Sprintf(". While it has %d voters, one more pod that stops ends the quorum", voters)
+	}
+	p.warn(text)
 }
 
 func (p *proposal) judgeMorePods(ctx context.Context, c change, listed []snapshot.Peer) {

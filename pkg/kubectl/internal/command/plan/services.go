@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/netpolicy"
@@ -60,7 +61,7 @@ func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev
 	for _, after := range proposed {
 		before, namesThePods := present[after.Name], after.Name == c.proposed.Spec.ServiceName
 		after = withKeptFieldsOf(before, after)
-		isFatal := namesThePods && selectsNoPodAnyMore(before, after, pods)
+		isFatal := namesThePods && losesQuorumOfPods(before, after, pods)
 		switch {
 		case isFatal && pods[0].runs:
 			p.refuseService(after.Name)
@@ -91,16 +92,18 @@ func withKeptFieldsOf(before, written *corev1.Service) *corev1.Service {
 	return after
 }
 
-// selectsNoPodAnyMore is false if the members have done without the Service so far. before is nil for a new one.
-func selectsNoPodAnyMore(before, after *corev1.Service, pods []endpoint) bool {
-	keeps := func(e endpoint) bool { return podspec.Selects(after, e.Labels) || podspec.Selects(after, e.nextLabels) }
+// losesQuorumOfPods is false if the members have done without the Service so far. before is nil for a new one.
+func losesQuorumOfPods(before, after *corev1.Service, pods []endpoint) bool {
+	isQuorum := func(isSelected func(endpoint) bool) bool {
+		return len(lookup.Where(pods, isSelected)) >= quorum.OfPods(len(pods))
+	}
 	switch {
-	case slices.ContainsFunc(pods, keeps):
+	case isQuorum(func(e endpoint) bool { return podspec.Selects(after, e.Labels) || podspec.Selects(after, e.nextLabels) }):
 		return false
 	case before == nil:
 		return podspec.HasSelector(after)
 	}
-	return slices.ContainsFunc(pods, func(e endpoint) bool { return podspec.Selects(before, e.Labels) })
+	return isQuorum(func(e endpoint) bool { return podspec.Selects(before, e.Labels) })
 }
 
 func keyOfService(name string) string { return string(snapshot.CodeServiceLosesPod) + "/" + name }
@@ -110,7 +113,7 @@ func (p *proposal) refuseService(name string) {
 	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Key == keyOfService(name) })
 	p.Findings = append(p.Findings, finding{
 		Code: snapshot.CodeServiceLosesPod, Key: keyOfService(name),
-		What:   "Service " + name + " would select neither the running pods nor the new ones, so all members would lose their DNS names at once",
+		What:   "Service " + name + " would select too few of the running pods and of the new ones, so a majority of the members would lose their DNS names at once",
 		Remedy: "give its selector only labels that the running pods and the new ones have",
 	})
 }

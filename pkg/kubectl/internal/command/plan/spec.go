@@ -60,8 +60,12 @@ func (p *proposal) judgeSpec(ctx context.Context, c change, observed *observe.Ob
 	if plugin.ReadSet(c.live).FirstOrdinal != plugin.ReadSet(c.proposed).FirstOrdinal {
 		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
 	}
-	if !p.Unguarded {
+	switch before, after := plugin.ReadSet(c.live), plugin.ReadSet(c.proposed); {
+	case !p.Unguarded:
 		p.judgeLock(c, observed.Observed)
+	case p.basis == olderFiles && before.Partition >= max(1, before.Replicas) && after.Unlocked() && after.Partition < before.Replicas:
+		// The files cannot show a label that adopt has set. Without etcdroll, this is how a person releases a template.
+		p.warn("the lower partition lets Kubernetes replace pods by itself. If you have adopted the StatefulSet, keep the partition at the number of replicas")
 	}
 }
 

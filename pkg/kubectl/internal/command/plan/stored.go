@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/revisions"
 )
 
@@ -69,14 +70,17 @@ func (f specField) fateIn(written, live map[string]any, h history) fate {
 
 // withKeptFields adds to the manifest the fields that an apply leaves as they are, or may. It also returns the fate of
 // each field that the manifest lacks.
-func withKeptFields(live, written *appsv1.StatefulSet) (*appsv1.StatefulSet, map[string]fate) {
-	present, manifest, stored := asFields(live), asFields(written), asFields(written)
+func withKeptFields(live, written *appsv1.StatefulSet, files manifest.Objects) (*appsv1.StatefulSet, map[string]fate) {
+	present, given, stored := asFields(live), asFields(written), asFields(written)
 	h, fates := historyOf(live), map[string]fate{}
 	for _, f := range specFields {
-		if valueAt(manifest, f.path()) != nil {
+		if valueAt(given, f.path()) != nil {
 			continue
 		}
-		fates[f.name] = f.fateIn(manifest, present, h)
+		fates[f.name] = f.fateIn(given, present, h)
+		if files.IsNull(written, f.path()) { // each tool takes that as the order to remove the field, whoever has set it
+			fates[f.name] = dropped
+		}
 		if value := valueAt(present, f.path()); value != nil && !fates[f.name].takesDefault() {
 			_ = unstructured.SetNestedField(stored, value, f.path()...) // both have the same type
 		}
