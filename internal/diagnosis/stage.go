@@ -146,6 +146,8 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 		return stage, RepairNetwork.With(advice.Say(r.Signs.Policy.Remedy))
 	case c.mayBeTemplate(r, stage):
 		return stage, c.revert(cmp.Or(starting, stage.entry().Hint) + " The new template may be at fault, because no other pod has tried it.")
+	case c.mayOnlyBeSlow(r, stage) && r.Pod.Revision == c.Set.UpdateRevision:
+		return stage, stage.hint("If it is only slow, wait, and raise readyTimeoutSeconds.")
 	case starting != "":
 		return stage, seeRunbook(starting, memberDown)
 	case stage == CutOff && c.aloneLostItsPeers(r):

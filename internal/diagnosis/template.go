@@ -22,6 +22,8 @@ var (
 	volumeField    = regexp.MustCompile(`\.volumes\[([^\]]+)\]`)
 	variableField  = regexp.MustCompile(`\.env\[(\w+)\]`)
 	placementField = regexp.MustCompile(`spec\.(nodeSelector|nodeName|affinity|tolerations|topologySpread|priority|schedul)`)
+	mountField     = regexp.MustCompile(`\.(volumes|volumeMounts|securityContext)\b`)
+	gateField      = regexp.MustCompile(`\.(readinessGates|labels)\b`)
 	// The scheduler also looks at these.
 	hostField = regexp.MustCompile(`\.(hostPort|hostNetwork|runtimeClassName|persistentVolumeClaim|ephemeral\.|resourceClaims)`)
 )
@@ -30,6 +32,7 @@ var (
 var (
 	lacksRoom    = regexp.MustCompile(`Insufficient `)
 	comparesPods = regexp.MustCompile(`pods? (anti-)?affinity|topology spread`)
+	awaitsVolume = regexp.MustCompile(`MountVolume|AttachVolume|mount volumes|Multi-Attach`)
 	// The volume of the member, which every template has, is still on its former node.
 	stillAttached = regexp.MustCompile(`Multi-Attach error`)
 )
@@ -43,7 +46,7 @@ func (c Cluster) templateFails(r Row, stage Cause) bool {
 // mayBeTemplate says that a revert is worth a try without such a change, once the pod has had its time.
 func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 	// The scheduler and the registry read few fields. If none of those has changed, the cause is elsewhere.
-	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0
+	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0 || c.mayOnlyBeSlow(r, stage)
 	// A probe that ends containers is not at fault for one that has never ended.
 	changesOnlySuchProbes := len(c.Changed) > 0 && len(lookup.Where(c.Changed, killerField.MatchString)) == len(c.Changed)
 	isCleared := changesOnlySuchProbes && r.stillStarting(stage) != ""
@@ -52,6 +55,17 @@ func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 	}
 	isOfPod := slices.Contains(curable, stage) || stage == CutOff || stage == NotUp
 	return isOfPod && c.onlyNewTemplateFails(r)
+}
+
+// mayOnlyBeSlow says that the pod waits for another controller, and that no field has changed which that one reads.
+func (c Cluster) mayOnlyBeSlow(r Row, stage Cause) bool {
+	isUnchanged := func(fields *regexp.Regexp) bool {
+		return len(c.Changed) > 0 && !slices.ContainsFunc(c.Changed, fields.MatchString)
+	}
+	if stage == SidecarFails && !r.hasFailed() && r.Signs.Unready == "" { // so a readiness gate is left
+		return isUnchanged(gateField)
+	}
+	return stage == SetUpFails && awaitsVolume.MatchString(r.Signs.SetUp) && isUnchanged(mountField)
 }
 
 // onlyNewTemplateFails is false if the pod is merely slow, or if the evidence points away from the template.

@@ -30,6 +30,7 @@ type Jobs struct {
 	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
 	Version    string     `json:"version,omitempty"`    // the minor one that they have found in an image whose tag names none
 	Before     time.Time  `json:"before,omitzero"`      // when hooks.before has passed
+	BeforeJob  string     `json:"beforeJob,omitempty"`  // the name of that Job, after which a snapshot is often named
 	BeforeRuns int        `json:"beforeRuns,omitempty"` // how often
 	BeforeFor  time.Time  `json:"beforeFor,omitzero"`   // the opening of a window in which its result still counts
 	Owed       []int      `json:"owed,omitempty"`       // pods that were outdated, and have not passed hooks.afterEach since
@@ -47,6 +48,7 @@ type Jobs struct {
 	Skipped   string `json:"skipped,omitempty"`   // why the rollout went on without a rehearsal
 	Dropped   string `json:"dropped,omitempty"`   // why a rehearsal went without the start of etcd
 	Problem   string `json:"problem,omitempty"`   // JobDraft.Problem, while the status reports it
+	Denied    bool   `json:"denied,omitempty"`    // that problem is a missing permission, which only a person can grant
 
 	Early   bool      `json:"early,omitempty"`   // the last Job was an early trial, with which a rollout has not begun
 	Tried   time.Time `json:"tried,omitzero"`    // when the early trial has ended without a failure
@@ -103,7 +105,7 @@ func (j Jobs) HasSameObjection(other Jobs) bool {
 func (j Jobs) summary() Jobs {
 	return Jobs{
 		Rehearsals: j.Rehearsals, FirstPassed: j.FirstPassed, NotChecked: j.NotChecked, Version: j.Version,
-		Trial: Trial{Stage: j.Trial.Stage}, Skipped: j.Skipped, Dropped: j.Dropped, Before: j.Before,
+		Trial: Trial{Stage: j.Trial.Stage}, Skipped: j.Skipped, Dropped: j.Dropped, Before: j.Before, BeforeJob: j.BeforeJob,
 	}
 }
 

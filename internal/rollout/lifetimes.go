@@ -58,6 +58,7 @@ func (r *Record) Lifetimes() []Lifetime {
 		{never, AtStake, []any{&r.UID, &r.Mismatch}},
 		{never, Plain, []any{&r.Seq, &r.EverConverged, &r.BeforeBase, &r.History, &r.Dropped, &r.Repeats}},
 		{never, Plain, []any{&r.SilentSince, &r.SilenceChecked, &r.Busy, &r.Blind, &r.Placements, &r.OldEntries}},
+		{never, Plain, []any{&r.Problems, &r.Evicted}},
 		{Sleep, Plain, []any{&r.Eviction, &r.Starts}},
 		{Sleep | ManualResume, Plain, []any{&r.BrokenLink}},
 		{Sleep | ManualResume, AtStake, []any{&r.Doubt}},
@@ -97,7 +98,7 @@ func (r *Record) Lifetimes() []Lifetime {
 		{NewRollout | Convergence, Plain, []any{
 			&j.Rehearsals, &j.FirstPassed, &j.NotChecked, &j.Version, &j.NoNode, &j.RefusedAt, &j.Retried,
 			&j.Trial, &j.Undecided, &j.Skipped, &j.Dropped, &j.Early, &j.Tried, &j.Untried,
-			&j.Before, &j.BeforeRuns, &j.BeforeFor, &j.Reported, &j.Problem,
+			&j.Before, &j.BeforeJob, &j.BeforeRuns, &j.BeforeFor, &j.Reported, &j.Problem, &j.Denied,
 		}},
 		{NewRollout | Convergence | Sleep, Plain, []any{&r.Woke}},
 

@@ -119,8 +119,10 @@ type Record struct {
 	ScaledFrom int `json:"scaledFrom,omitempty"`
 
 	// These lists are only for people.
-	Elections []Election       `json:"elections,omitempty"`
-	Replaced  []ReplacedMember `json:"replaced,omitempty"`
+	Elections []Election        `json:"elections,omitempty"`
+	Replaced  []ReplacedMember  `json:"replaced,omitempty"`
+	Problems  []PodProblem      `json:"problems,omitempty"`
+	Evicted   []AllowedEviction `json:"evicted,omitempty"`
 
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.

@@ -41,13 +41,24 @@ func (r Summary) replacedNothing() bool {
 	return r.Superseded && len(r.Pods)+len(r.Unguarded)+len(r.Replaced) == 0
 }
 
+// KeptAllPods says that this was no rollout, and has only waited for the members, as after a drain. before is the entry
+// before it in the history.
+func (r Summary) KeptAllPods(before Summary) bool {
+	hasRestarted := len(r.Pods) > 0 || r.Restarted
+	return before.HasConverged() && before.Target == r.Target && !hasRestarted && len(r.Stops) > 0
+}
+
+// HasConverged is false while the rollout runs, and if another template has ended it.
+func (r Summary) HasConverged() bool { return !r.Ended.IsZero() && !r.Superseded }
+
 // PodRecord has the times of one pod's replacement.
 type PodRecord struct {
 	Began    time.Time `json:"began"`
 	Ready    time.Time `json:"ready,omitzero"`    // the new pod became Ready
 	Finished time.Time `json:"finished,omitzero"` // all members were healthy, and all pods had been Ready long enough
 
-	AfterEach time.Time `json:"afterEach,omitzero"` // hooks.afterEach has passed
+	AfterEach    time.Time `json:"afterEach,omitzero"` // hooks.afterEach has passed
+	AfterEachJob string    `json:"afterEachJob,omitempty"`
 }
 
 // Stop is a time in which the rollout was blocked, halted, paused or held.

@@ -118,6 +118,8 @@ func EncodeRecord(r rollout.Record) (string, error) {
 		func() {}, // the whole record
 		func() { r.Stops, r.Overrides, r.Elections, r.Replaced = nil, nil, nil, nil },
 		func() { r.Purpose = "" },
+		// A problem that lasts would be found and written again at each check.
+		func() { r.Evicted, r.Problems = nil, lookup.Where(r.Problems, rollout.PodProblem.Lasts) },
 		func() { r.Remarks.Warnings, r.Remarks.Notes = cutShort(r.Remarks.Warnings), cutShort(r.Remarks.Notes) },
 		func() { r.Jobs = withShortTexts(r.Jobs) },
 		func() {
@@ -199,18 +201,33 @@ func EncodeHistory(history []rollout.Summary) string {
 	return ""
 }
 
+// waitsKept is how many entries of the history may be no rollout, but a wait for the members, as after a drain.
+const waitsKept = 3
+
 // worthKeeping first drops the rollouts that have touched no member, the oldest first. The last two always stay, so
-// that a refused template can still be seen after its revert.
+// that a refused template can still be seen after its revert. A wait pushes out only other waits.
 func worthKeeping(history []rollout.Summary) []rollout.Summary {
-	touchedNoMember := func(r rollout.Summary) bool {
+	var rollouts, waits []int
+	for i, r := range history {
+		if i > 0 && r.KeptAllPods(history[i-1]) && len(r.Unguarded)+len(r.Replaced) == 0 {
+			waits = append(waits, i)
+		} else {
+			rollouts = append(rollouts, i)
+		}
+	}
+	touchedNoMember := func(i int) bool {
+		r := history[i]
 		return !r.Restarted && len(r.Pods)+len(r.Unguarded)+len(r.Replaced)+r.LeaderMoves == 0
 	}
-	history = slices.Clone(history)
-	for len(history) > HistoryLength {
-		i := max(0, slices.IndexFunc(history[:len(history)-2], touchedNoMember))
-		history = slices.Delete(history, i, i+1)
+	for len(rollouts) > HistoryLength {
+		n := max(0, slices.IndexFunc(rollouts[:len(rollouts)-2], touchedNoMember))
+		// Without the rollout before it, a wait would look like one itself.
+		waits = slices.DeleteFunc(waits, func(i int) bool { return rollouts[n] < i && i < rollouts[n+1] })
+		rollouts = slices.Delete(rollouts, n, n+1)
 	}
-	return history
+	kept := slices.Concat(rollouts, waits[max(0, len(waits)-waitsKept):])
+	slices.Sort(kept)
+	return lookup.Map(kept, func(i int) rollout.Summary { return history[i] })
 }
 
 // ReleaseProblem checks the name of a rollout, which a user writes into the annotation etcdroll.dev/release. The

@@ -3,6 +3,7 @@ package stored
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 )
@@ -26,5 +27,20 @@ func TestRefusedTemplatesDoNotPushRealRolloutsOutOfTheHistory(t *testing.T) {
 	}
 	if got := strings.Join(targets, " "); got != "1 2 3 4 5 6 7 8 refused revert" {
 		t.Error(got)
+	}
+}
+
+func TestDrainsPushNoRolloutOutOfTheHistory(t *testing.T) {
+	ended := time.Unix(1, 0)
+	var history []rollout.Summary
+	for _, target := range strings.Fields("0 1 2 3 4 5 6 7 8 9") {
+		history = append(history, rollout.Summary{Target: target, Ended: ended, Restarted: true})
+	}
+	for range 20 {
+		drain := rollout.Summary{Target: "9", Ended: ended, LeaderMoves: 1, Stops: []rollout.Stop{{Reason: rollout.ReasonForming}}}
+		history, _ = parseHistory(EncodeHistory(append(history, drain)))
+	}
+	if len(history) != 13 || history[0].Target != "0" {
+		t.Errorf("got %+v", history)
 	}
 }

@@ -68,6 +68,8 @@ type Eviction struct {
 	NoResponse bool `json:"noResponse,omitempty"`
 	// OnlyReviewed says that the request has AnnotationOnlyReviewed, so the function allows it only after a check of the members.
 	OnlyReviewed bool `json:"onlyReviewed,omitempty"`
+	// WaitedSeconds is the time since the first request to evict this pod. It is only for the history.
+	WaitedSeconds int `json:"waitedSeconds,omitempty"`
 }
 
 // Continue is the payload of the event with which the function asks itself for the next step. It is only for people,

@@ -43,6 +43,7 @@ type blindWorld struct {
 	broker    bool
 	checkTime time.Duration // until the calls to the members have failed
 	outage    webhook.Outage
+	reviewer  *webhook.Reviewer
 	requests  atomic.Int64
 	underWay  sync.WaitGroup
 	cachedSet *appsv1.StatefulSet
@@ -54,6 +55,7 @@ func newBlindWorld(t *testing.T, broker bool) *blindWorld { return newBlindWorld
 func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 	time.Sleep(time.Until(noon))
 	w := &blindWorld{fakeCluster: newFakeCluster(replicas), t: t, broker: broker}
+	w.reviewer = &webhook.Reviewer{Store: w, Sink: w, Metrics: w, Log: slog.New(slog.DiscardHandler), Outage: &w.outage}
 	w.handler = newHandler(w.fakeCluster)
 	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
 	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
@@ -129,10 +131,9 @@ func (w *blindWorld) Evicted(result string) {
 func (w *blindWorld) review(pod, eviction string) *admissionv1.AdmissionResponse {
 	ctx, cancel := context.WithTimeout(w.t.Context(), webhook.Wait)
 	defer cancel()
-	reviewer := webhook.Reviewer{Store: w, Sink: w, Metrics: w, Log: slog.New(slog.DiscardHandler), Outage: &w.outage}
 	request := &admissionv1.AdmissionRequest{UID: types.UID(fmt.Sprint(pod, time.Now().UnixMilli())), Namespace: "db", Name: pod}
 	request.Object.Raw = []byte(eviction)
-	return reviewer.Review(ctx, request)
+	return w.reviewer.Review(ctx, request)
 }
 
 // drain asks as kubectl drain does. The new pod is Ready at once.
@@ -191,6 +192,15 @@ func (w *blindWorld) checkDrainOfAllNodes() {
 	}
 	if min(evicted[1]-evicted[0], evicted[2]-evicted[1]) < memberJoinsAfter {
 		w.t.Error("two members were down at once")
+	}
+	noted := observe.Read(w.StatefulSet, nil, noon).Record.Evicted
+	if len(noted) != len(evicted) {
+		w.t.Fatalf("the history has %+v", noted)
+	}
+	for i, e := range noted {
+		if missed := evicted[i] - time.Duration(e.WaitedSeconds)*time.Second; !e.Blind || missed.Abs() > 2*webhook.Wait {
+			w.t.Errorf("the history has %+v for an eviction after %s", e, evicted[i])
+		}
 	}
 	warnings := slices.DeleteFunc(w.kubeEvents, func(e *eventsv1.Event) bool { return e.Type != corev1.EventTypeWarning })
 	isOther := func(e *eventsv1.Event) bool {

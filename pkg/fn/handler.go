@@ -167,7 +167,10 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 		return roll.Intent{Kind: roll.Hint}
 	}
 	if r.Eviction.PodUID != "" {
-		return roll.Intent{Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request, CanWait: r.Eviction.OnlyReviewed}
+		return roll.Intent{
+			Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request,
+			CanWait: r.Eviction.OnlyReviewed, WaitedSeconds: max(0, r.Eviction.WaitedSeconds),
+		}
 	}
 	return toCheck(e, r)
 }

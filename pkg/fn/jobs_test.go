@@ -168,9 +168,12 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 			c.cronJobs["backup"].Annotations[keys.AnnotationStatefulSet] = "etcd-b"
 		},
 		"cannot start: set jobs: true": func(c *jobCluster) { c.Fails["try job"] = always(refusal(`User "fn" cannot create resource "jobs"`)) },
-		"the policy says no":           func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
-		"the webhook is down":          func(c *jobCluster) { c.Fails["try job"] = always(errors.New("the webhook is down")) },
-		"etcd-2: set jobs: true":       func(c *jobCluster) { c.Fails["list pods"] = always(forbidden("pods")) },
+		"add backup to cronJobs": func(c *jobCluster) {
+			c.Fails["get cronjob"] = always(refusal(`User "fn" cannot get resource "cronjobs"`))
+		},
+		"the policy says no":     func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
+		"the webhook is down":    func(c *jobCluster) { c.Fails["try job"] = always(errors.New("the webhook is down")) },
+		"etcd-2: set jobs: true": func(c *jobCluster) { c.Fails["list pods"] = always(forbidden("pods")) },
 	} {
 		t.Run(words, func(t *testing.T) {
 			c := newJobCluster(t)
@@ -179,6 +182,9 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 			writes, since := len(c.patches), c.Now
 			c.runUntil(func() bool { return c.Now.Sub(since) > time.Minute })
 			c.wantStatus(rollout.PhaseBlocked, rollout.ReasonJobRefused, words, len(c.jobs))
+			if denied := c.observed().Record.Jobs.Denied; denied != (words == "add backup to cronJobs" || words == "cannot start: set jobs: true") {
+				t.Errorf("the record says that a permission is missing: %t", denied)
+			}
 			if len(c.patches) != writes || c.newPods > 0 {
 				t.Fatalf("%d more writes and %d restarts while blocked", len(c.patches)-writes, c.newPods)
 			}
@@ -233,5 +239,13 @@ func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
 	if after.Labels[keys.LabelCronJob] != "check" || after.Annotations[keys.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
 		pod.Labels[keys.LabelJob] != "after-each" || pod.Annotations[keys.AnnotationRevision] != fixture.NewRevision {
 		t.Errorf("Job %+v", after)
+	}
+}
+
+func TestTheHistoryNamesTheJobOfEachHook(t *testing.T) {
+	c := newJobCluster(t)
+	c.runUntil(nil)
+	if summary := c.observed().Record.Last(); summary.Jobs.BeforeJob != c.created[1].Name || summary.Pods[2].AfterEachJob != c.created[2].Name {
+		t.Errorf("history %+v", summary)
 	}
 }

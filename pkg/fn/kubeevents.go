@@ -56,6 +56,10 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
 		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
 	}
+	for _, p := range decision.Write.Record.ProblemsSince(v.Observation.Record) {
+		note := v.Observation.Set.PodName(p.Index) + " is not Ready, because " + p.Cause()
+		texts = append(texts, kubeEventText{"PodProblem", "Observe", safetext.WithDetail(note, v.Observation.Pod(p.Index).Detail), warning})
+	}
 	if note := newlySkipped(v.Observation.Record, decision.Write.Record); note != "" {
 		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
 	}

@@ -3,11 +3,13 @@ package fn
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
@@ -34,6 +36,25 @@ func TestTheEventsTellARolloutInOrder(t *testing.T) {
 	}
 	if !golden.Matches(t, "", story.String()) {
 		t.Error(story.String())
+	}
+}
+
+func TestAPodThatKeepsCrashingInARolloutIsOneWarning(t *testing.T) {
+	c := newFakeCluster(3)
+	h := newHandler(c)
+	sendEvent(t, h, divergedEvent())
+	c.withNewTemplate()
+	pod := c.Pods["etcd-2"]
+	pod.Status.Conditions[0].Status = corev1.ConditionFalse
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
+		Name: "etcd", RestartCount: 5, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+	}}
+	for range 5 {
+		sendEvent(t, h, divergedEvent())
+	}
+	problems := slices.DeleteFunc(c.kubeEvents, func(e *eventsv1.Event) bool { return e.Reason != "PodProblem" })
+	if len(problems) != 1 || problems[0].Type != corev1.EventTypeWarning || !strings.HasPrefix(problems[0].Note, "etcd-2 is not Ready, because a container crashes") {
+		t.Errorf("got %v", problems)
 	}
 }
 

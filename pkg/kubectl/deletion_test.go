@@ -279,3 +279,18 @@ func TestAPersonsMissingPermissionForClaimsFailsNoPlan(t *testing.T) {
 	functionChecks(t, c, 1) // now the function lacks it too
 	wantOutput(t, "status-claims-unreadable", outputOf(t, c, "status", "etcd"))
 }
+
+func TestADeletedClaimComesBeforeAPodWithoutANodeAndKeepsThePause(t *testing.T) {
+	for _, policy := range []corev1.PersistentVolumeReclaimPolicy{"Delete", "Retain"} {
+		c := poolIsGone(t, func(set *appsv1.StatefulSet) { set.Annotations[keys.AnnotationPaused] = "true" })
+		if _, err := c.client.CoreV1().Pods("db").Update(t.Context(), newPod(0, oldRevision, mountsItsClaim), metav1.UpdateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, object := range deletedClaim("etcd-0", policy) {
+			if err := c.client.Tracker().Add(object); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.statusSays(t, "cause: etcd-0 loses", "etcdroll resume")
+	}
+}

@@ -134,3 +134,48 @@ func TestHistoryLeavesOutTheEventsThatItHasTold(t *testing.T) {
 		}
 	}
 }
+
+// aNight has a crash that a revert ends, two drains, and a refused template with its revert.
+func aNight(s *appsv1.StatefulSet) {
+	markConverged(s)
+	at := func(clock string) string { return `"2026-11-30T` + clock + `Z"` }
+	s.Annotations[keys.AnnotationHistory] = `[{"target":"etcd-a","started":` + at("00:00:00") + `,"finished":` + at("00:00:05") + `},` +
+		`{"target":"etcd-b","started":` + at("01:00:00") + `,"finished":` + at("01:01:40") + `,"superseded":true,` +
+		`"jobs":{"before":` + at("01:00:08") + `,"beforeJob":"etcd-before-1f2e"},"pods":{"2":{"began":` + at("01:00:10") + `}}},` +
+		`{"target":"etcd-a","started":` + at("01:01:40") + `,"finished":` + at("01:02:20") + `,` +
+		`"pods":{"2":{"began":` + at("01:01:41") + `,"ready":` + at("01:01:46") + `}}},` +
+		`{"target":"etcd-c","started":` + at("05:00:00") + `,"finished":` + at("05:10:00") + `,"superseded":true,` +
+		`"stops":[{"phase":"Blocked","reason":"GatesFailed","message":"UpgradeSupported: a downgrade","from":` + at("05:00:01") + `}]},` +
+		`{"target":"etcd-a","started":` + at("05:10:00") + `,"finished":` + at("05:10:00") + `}]`
+	s.Annotations[keys.AnnotationRollout] = strings.TrimSuffix(s.Annotations[keys.AnnotationRollout], "}") +
+		`,"problems":[{"index":2,"code":"ContainerCrashes","from":` + at("01:00:12") + `,"until":` + at("01:01:46") + `}],` +
+		`"evicted":[{"index":1,"node":"node-1","at":` + at("03:00:00") + `},` +
+		`{"index":0,"node":"node-0","at":` + at("03:00:42") + `,"waitedSeconds":42,"blind":true}]}`
+}
+
+func TestHistoryTellsTheCrashAndTheDrainsOfANight(t *testing.T) {
+	wantOutput(t, "history-of-a-night", showHistory(t, newStatefulSet(aNight)))
+}
+
+func TestRemovePrintsTheHistoryThatItErases(t *testing.T) {
+	cluster := clusterWithEtcdroll(newStatefulSet(aNight))
+	_, story, _ := strings.Cut(showHistory(t, newStatefulSet(aNight)), "\n")
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), story) {
+		t.Errorf("exit code %d: %s%s", code, cluster.out.String(), text)
+	}
+}
+
+func TestStatusNamesEvictionsThatKeepARolloutFromItsTurn(t *testing.T) {
+	for count, isNamed := range map[int]bool{3: false, 4: true} {
+		evicted := strings.Repeat(`,{"index":0,"at":"2026-11-30T11:58:00Z"}`, count)[1:]
+		cluster := clusterWithEtcdroll(newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
+			s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Rolling", "CoolingDown"
+			s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision +
+				`","started":"2026-11-30T11:54:00Z","evicted":[` + evicted + `]}`
+		}))
+		cluster.run(t, "status", "etcd")
+		if out := cluster.out.String(); strings.Contains(out, "evictions have come") != isNamed || strings.Contains(out, "no action needed") == isNamed {
+			t.Errorf("%d evictions: %s", count, out)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func TestTheCommandsShowTheJobAndWhatWasNotRehearsed(t *testing.T) {
 	for command, want := range map[string]string{
 		"status":  "Job: etcd-before-1, for hooks.before (CronJob backup)",
 		"plan":    "Jobs: CronJob backup before the first member",
-		"history": "rehearsals passed: 1",
+		"history": "not rehearsed",
 	} {
 		cluster := clusterWithConfig(backingUp, "hooks.before: backup")
 		code, text := cluster.run(t, command, "etcd")
@@ -63,4 +63,17 @@ func TestStatusQuotesTheOutputOfAFailedHookWithTheRightsOfItsUser(t *testing.T) 
 		}
 	}
 	wantOutput(t, "status-hook-failed", outputOf(t, c, "status", "etcd"))
+}
+
+func TestWaitEndsAtOnceIfOnlyAPersonCanLetAHookRun(t *testing.T) {
+	for denied, want := range map[string]int{"true": plugin.ExitStop, "false": plugin.ExitError} {
+		cluster := clusterWithConfig(func(set *appsv1.StatefulSet) {
+			changeTemplate(set)
+			set.Annotations[keys.AnnotationPhase], set.Annotations[keys.AnnotationReason] = "Blocked", "JobRefused"
+			set.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","jobs":{"denied":` + denied + `}}`
+		}, "hooks.before: backup")
+		if code, text := cluster.run(t, "wait", "etcd", "--timeout=0"); code != want {
+			t.Errorf("denied %s: exit code %d: %s", denied, code, text)
+		}
+	}
 }

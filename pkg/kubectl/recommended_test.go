@@ -84,7 +84,7 @@ func TestPlanKnowsThatTheInstallationRehearses(t *testing.T) {
 func TestDoctorFindsAnInstallationElsewhere(t *testing.T) {
 	_, findings := findingsOf(t, newTestCluster(installationIn("prod")...), "doctor")
 	found := wantFinding(t, findings, "NotInstalled")
-	if !strings.Contains(found.Remedy, "kubectl etcdroll doctor -n prod") || found.Commands[0] != "make install NAMESPACE=db" {
+	if !strings.Contains(found.Remedy, "kubectl etcdroll doctor -n prod") || len(found.Commands) > 0 {
 		t.Errorf("%+v", found)
 	}
 }

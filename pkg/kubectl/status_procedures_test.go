@@ -85,7 +85,19 @@ func TestAVolumeOnItsFormerNodeIsTheCauseUntilItIsAttached(t *testing.T) {
 	c.kubeletReports(t, 1, "FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition")
 	c.statusSays(t, "Multi-Attach", "rollout undo")
 	c.kubeletReports(t, 3, "SuccessfulAttachVolume", "")
-	c.statusSays(t, "rollout undo", "TemplateFails")
+	c.statusSays(t, "raise readyTimeoutSeconds", "rollout undo")
+}
+
+func TestAPodThatARevertIsAboutToRepairNeedsNoAction(t *testing.T) {
+	for started, wanted := range map[string]string{"11:59:56": "No action is needed", "11:55:00": "what to do: Re"} {
+		reverted := newStatefulSet(func(s *appsv1.StatefulSet) {
+			s.Annotations[keys.AnnotationPhase], s.Annotations[keys.AnnotationReason] = "Rolling", "NotReady"
+			s.Annotations[keys.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","started":"2026-11-30T` + started + `Z"}`
+		})
+		c := newTestCluster(reverted, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision, crashing(1, "unknown flag")))
+		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), snapshot.Member{Problem: snapshot.Unreachable}
+		c.statusSays(t, wanted, "rollout undo")
+	}
 }
 
 func TestStatusNamesHowFarAKilledMemberHadCome(t *testing.T) {

@@ -45,7 +45,7 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted rollout.
 	case ctx.Err() != nil: // the event has run out of time. Any other error may last, so people must see it
 		return fmt.Errorf("prepare job %s/%s: %w", s.Target.Namespace, wanted.Name, err)
 	default:
-		s.Draft.Problem = refusalWords(err, wanted)
+		s.Draft.Problem, s.Draft.Denied = refusalWords(err, wanted), lacksPermission(err)
 	}
 	return nil
 }
@@ -94,6 +94,10 @@ func draftHook(ctx context.Context, api JobReader, s *Observation, wanted rollou
 	switch {
 	case apierrors.IsNotFound(err):
 		s.Draft.Problem = "the CronJob does not exist in namespace " + s.Target.Namespace + ": create it, or correct the setting"
+		return nil
+	case lacksPermission(err):
+		s.Draft.Problem, s.Draft.Denied = "etcdroll may not read the CronJob: add "+wanted.CronJob+
+			" to cronJobs in the values of the Helm chart, or to cronjobs.yaml of the kustomize component jobs", true
 		return nil
 	case err != nil:
 		return err

@@ -107,3 +107,29 @@ func TestUnguardedRestartsForANewCAAreLeftToTheRunbook(t *testing.T) {
 		t.Error(notes)
 	}
 }
+
+func TestASlowVolumeOrReadinessGateBlamesOnlyAChangeThatCanExplainIt(t *testing.T) {
+	volume := func(f *diagnosis.Facts) {
+		f.Signs = map[string]diagnosis.Signs{"etcd-2": {SetUp: `MountVolume.NewMounter initialization failed for volume "pv-2"`}}
+	}
+	gate := func(f *diagnosis.Facts) { f.Pods[2].SidecarFails, f.Members[2] = true, f.Members[1] }
+	for _, test := range []struct {
+		fault       func(*diagnosis.Facts)
+		changed     string
+		wantsRevert bool
+	}{
+		{volume, ".spec.nodeSelector.pool", false},
+		{volume, ".spec.securityContext.fsGroup", true},
+		{gate, ".spec.nodeSelector.pool", false},
+		{gate, ".spec.readinessGates[0].conditionType", true},
+	} {
+		f := withSilentMember()
+		f.Set.UpdateRevision, f.Changed, f.Rollout = "new", []string{test.changed}, diagnosis.Rollout{Base: "old", Halted: true}
+		f.Pods[0].Revision, f.Pods[1].Revision, f.Pods[2].Revision, f.Pods[2].Started = "old", "old", "new", time.Time{}
+		test.fault(&f)
+		remedy := diagnosis.Join(f).Troubles()[0].Remedy
+		if (remedy.Action == diagnosis.RevertTemplate) != test.wantsRevert || strings.Contains(remedy.Text, "readyTimeoutSeconds") == test.wantsRevert {
+			t.Errorf("%s: %+v", test.changed, remedy)
+		}
+	}
+}

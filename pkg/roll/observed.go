@@ -34,6 +34,8 @@ type Intent struct {
 	PodUID, Request string
 	// CanWait says that no drain depends on the eviction. It then waits for more gates, and for a function that sees.
 	CanWait bool
+	// WaitedSeconds is how long tools have asked for the pod. It is only for the history.
+	WaitedSeconds int
 }
 
 func (i Intent) isDrain() bool { return i.Kind == Evict && !i.CanWait }

@@ -93,6 +93,7 @@ type JobDraft struct {
 	Name       string
 	Early      bool   // as in Job
 	Problem    string // empty if it can
+	Denied     bool   // the problem is a missing permission
 	Failure    string // of a rehearsal, if it is known without a Job
 	Skipped    string // for Jobs.Skipped
 	Dropped    string // for Jobs.Dropped

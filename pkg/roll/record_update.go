@@ -41,6 +41,7 @@ func updatedRecord(r rollout.Record, o Observed) rollout.Record {
 	if r.Done {
 		return r // elections between two rollouts are not counted
 	}
+	noteProblems(&r, o)
 	forgetRemovedPods(&r, o.Set)
 	countPartitionChange(&r, o.Set)
 	noteReadyPods(&r, o.Snapshot)

@@ -199,5 +199,6 @@ func (v *view) allowEviction(index int, verdict guard.Verdict, remark string) De
 	d.Verdict, d.Unready = verdict, v.o.podsWhere(func(i int) bool { return i != index && !v.o.Pod(i).Usable() })
 	rememberMembers(&d.Write.Record, v.o.Snapshot)
 	d.Write.Record.Eviction = &rollout.Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
+	d.Write.Record.Evicted = withEviction(v.rec.Evicted, v.o, index)
 	return v.withSameStatus(d) // an eviction is no rollout, and tools wait for none
 }

@@ -153,11 +153,11 @@ func (v *view) jobPassed(job rollout.Job) Decision {
 			d.Message += "; not checked: " + strings.Join(r.Jobs.NotChecked, "; ")
 		}
 	case rollout.JobBefore:
-		r.Jobs.Before, r.Jobs.BeforeRuns = at, r.Jobs.BeforeRuns+1
+		r.Jobs.Before, r.Jobs.BeforeJob, r.Jobs.BeforeRuns = at, job.Name, r.Jobs.BeforeRuns+1
 	case rollout.JobAfterEach:
 		r.Jobs.Owed = slices.DeleteFunc(slices.Clone(r.Jobs.Owed), func(i int) bool { return i == job.Index })
 		if times, replaced := r.Pods[job.Index]; replaced && !times.Began.After(job.Started) {
-			times.AfterEach = at
+			times.AfterEach, times.AfterEachJob = at, job.Name
 			r.Pods[job.Index] = times
 		}
 	}

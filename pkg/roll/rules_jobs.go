@@ -176,7 +176,7 @@ func (v *view) createJob(job rollout.Job) Decision {
 		return v.blockRehearsal(job, draft.Failure)
 	case draft.Problem != "":
 		d := v.report(rollout.ReasonJobRefused, job.Index, nil, job.Describe(v.o.Set)+" cannot start: "+draft.Problem)
-		d.Write.Record.Jobs.Problem = draft.Problem
+		d.Write.Record.Jobs.Problem, d.Write.Record.Jobs.Denied = draft.Problem, draft.Denied
 		return v.withLatestWords(d)
 	}
 	job.Announced = v.o.Now

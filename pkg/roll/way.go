@@ -109,7 +109,9 @@ func (v *view) takeDown(kind rollout.StepKind, reason rollout.Reason, index int,
 	d := v.step(kind, reason, index, message)
 	d.Verdict, d.Unready = verdict, slices.Concat(v.o.Serving, v.o.awaitingRepair(index))
 	if reason == rollout.ReasonReplacing && !v.o.state(index).down() {
-		d.Write.Status.Message = fmt.Sprintf("restarting %s (%d of %d)", v.o.Set.PodName(index), len(v.o.podsWhere(v.hasNewPod))+1, v.o.Set.Replicas)
+		isDone := func(i int) bool { return i != index && !v.rec.Pods[i].Began.IsZero() }
+		all := v.o.podsWhere(func(i int) bool { return i == index || isDone(i) || v.o.OutdatedAt(i) })
+		d.Write.Status.Message = fmt.Sprintf("restarting %s (%d of %d)", v.o.Set.PodName(index), len(v.o.podsWhere(isDone))+1, len(all))
 	}
 	pod := v.o.Pod(index)
 	step := &rollout.Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}

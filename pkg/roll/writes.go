@@ -57,7 +57,8 @@ func (v *view) annotationOutdated() bool {
 	case v.electionsChanged():
 		return true
 	}
-	return v.o.RecordUnfinished() && v.o.Set.StatusCurrent() && v.evidenceChanged()
+	hasNews := v.evidenceChanged() || len(v.rec.ProblemsSince(v.o.Record)) > 0
+	return v.o.RecordUnfinished() && v.o.Set.StatusCurrent() && hasNews
 }
 
 // electionsChanged says that a rollout in progress has seen an unplanned election, or watches the members again after a

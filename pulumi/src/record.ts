@@ -13,13 +13,13 @@ export interface Rollout {
   unplannedElections?: number;
   step?: { kind: string; index: number };
   elections?: { at: string; planned?: boolean; from: number; to: number }[];
-  pods?: Record<string, { began: string; ready?: string; afterEach?: string }>;
+  pods?: Record<string, { began: string; ready?: string; afterEach?: string; afterEachJob?: string }>;
   attempts?: Record<string, number>;
   revisions?: Record<string, string>;
   stops?: { phase: string; reason: string; from: string; until?: string }[];
   unguarded?: { index: number; at: string }[];
   replaced?: { index: number; at: string }[];
-  jobs?: { firstPassed?: string; before?: string; current?: { name: string; over?: boolean } };
+  jobs?: { firstPassed?: string; before?: string; beforeJob?: string; current?: { name: string; over?: boolean } };
 }
 
 type Annotations = Record<string, string> | undefined;

@@ -20,6 +20,8 @@ function happened(at: string | undefined, text: string, more = ""): Happening[] 
   return at ? [{ at: Date.parse(at), text: text + more, id: `${text} ${secondOf(at)}` }] : [];
 }
 
+const named = (job?: string) => job ? ` (Job ${job})` : "";
+
 /** Among equal times, the order of the lists counts. */
 export function happenings(rollout: Rollout, pod: PodName, restarts: number): Happening[] {
   const { jobs, stops = [], unguarded = [], replaced = [] } = rollout;
@@ -29,7 +31,7 @@ export function happenings(rollout: Rollout, pod: PodName, restarts: number): Ha
       ...happened(from, stopWords(phase, reason)).map((stop) => ({ ...stop, lasts: !until })), ...ends[i] ?? [],
     ]),
     ...happened(jobs?.firstPassed, "rehearsal passed"),
-    ...happened(jobs?.before, "hooks.before passed"),
+    ...happened(jobs?.before, "hooks.before passed", named(jobs?.beforeJob)),
     ...elections(rollout, pod),
     ...restartsOf(rollout, pod, restarts),
     ...unguarded.flatMap(({ at, index }) => happened(at, `${pod(index)} was restarted without the checks of etcdroll (unguarded)`)),
@@ -56,7 +58,7 @@ function restartsOf({ pods = {}, attempts = {} }: Rollout, pod: PodName, restart
     return [
       ...happened(times.began, `restarting ${name}`, count + (attempt > 1 ? `, attempt ${attempt}` : "")),
       ...happened(times.ready, `${name} is Ready`),
-      ...happened(times.afterEach, `hooks.afterEach passed for ${name}`),
+      ...happened(times.afterEach, `hooks.afterEach passed for ${name}`, named(times.afterEachJob)),
     ];
   });
 }

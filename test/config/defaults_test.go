@@ -100,8 +100,13 @@ func (e bareEtcd) evictTwoAtOnce() {
 	}
 	eventually(e.T, "the webhook does not answer", func() bool { return reviewsEvictions(e.user, e.set.Namespace) })
 	evicted := e.watch.Pod(2).UID
+	// Otherwise the member can be back while the webhook still waits, and the second eviction rightly passes.
+	holdPod := "kubectl patch pod etcd-2 --type=merge --namespace " + e.set.Namespace
+	e.types(holdPod + ` -p '{"metadata": {"finalizers": ["example.com/slow"]}}'`)
 	eventually(e.T, "the first eviction does not pass", func() bool { return evict("etcd-2") == nil })
-	if err := evict("etcd-1"); !apierrors.IsTooManyRequests(err) {
+	err := evict("etcd-1")
+	e.types(holdPod + ` -p '{"metadata": {"finalizers": null}}'`)
+	if !apierrors.IsTooManyRequests(err) {
 		e.Fatalf("the second eviction does not wait: %v", err)
 	}
 	must(e.T, e.watch.Until(e.ctx, rolloutTimeout, "etcd-2 does not come back", func(v observer.View) bool {

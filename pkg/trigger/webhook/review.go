@@ -60,7 +60,8 @@ type Reviewer struct {
 	Log    *slog.Logger
 	Outage *Outage
 
-	home string // the namespace of the installation
+	home  string // the namespace of the installation
+	waits waits
 }
 
 // ServeHTTP answers an AdmissionReview.
@@ -167,7 +168,9 @@ func hasLeft(ctx context.Context) bool { return errors.Is(context.Cause(ctx), er
 // of roll-fn, the result is Unreviewed. But first roll-fn gets all this time to show that the outage is over.
 func (v *Reviewer) waitForPermission(ctx context.Context, observed roll.Observed, eviction *events.Eviction) (result, why string) {
 	why = "etcdroll's function has not answered yet"
+	firstAsked := v.waits.asked(eviction.PodUID, time.Now())
 	for {
+		eviction.WaitedSeconds = int(time.Since(firstAsked).Seconds())
 		why = v.ask(ctx, observed, eviction, why)
 		// roll-fn writes its permission to the StatefulSet, so it appears in the cache. So does a refusal behind a broker.
 		askAgainAt := time.Now().Add(evictionRetry)

@@ -43,6 +43,7 @@ var layers = [][]string{
 	{plugin + "check", plugin + "findings", plugin + "manifest", plugin + "revisions", plugin + "volumes"},
 	{plugin + "install", plugin + "offline"},
 	{plugin + "report"},
+	{plugin + "past"},
 	{commands},
 	{"pkg/kubectl"},
 }

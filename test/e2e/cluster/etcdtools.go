@@ -28,7 +28,7 @@ func goInEtcdTools(ctx context.Context, args ...string) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = filepath.Join(root, "test", "docs", "etcdtools")
+	cmd.Dir = filepath.Join(root, "test", "checks", "docs", "etcdtools")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // etcdutl runs in an image without libraries
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("go %s for etcdctl and etcdutl: %w\n%s", args[0], err, out)

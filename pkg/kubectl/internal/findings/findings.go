@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -49,7 +50,8 @@ const defaultReason = "checked by hand"
 // ends by itself.
 func List(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast, problem *rollout.ConfigProblem) (list []Finding) {
 	if problem != nil {
-		what, advice := plugin.SplitMessage(problem.Message)
+		message := stored.ReadMessage(problem.Message)
+		what, advice := message.Fact, message.Advice()
 		advice.Text = roll.Explain(problem.Reason).Advice.Text
 		list = append(list, Finding{
 			Code: snapshot.Code(problem.Reason), Key: string(problem.Reason), What: what, Remedy: flags.Advice(advice), Setting: problem.Setting, Advice: advice,

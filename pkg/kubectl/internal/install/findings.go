@@ -2,6 +2,7 @@ package install
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
@@ -38,13 +39,14 @@ func (in *Installation) NotInstalled() check.Finding {
 		found.Unproven = len(found.Commands) > 0 // the pods must still start
 	case in.hasHiddenObjects:
 		found.Remedy = "you may not see whether parts of an installation are left, so ask an administrator to run: " + flags.DoctorCommand(namespace)
+	case len(in.others) > 0:
+		found.Remedy = "etcdroll runs in namespace " + strings.Join(slices.Compact(slices.Sorted(slices.Values(in.others))), ", ") +
+			", so add " + namespace + " to its chart value namespaces (" +
+			SeveralNamespaces + "). To check that installation, run: " + flags.DoctorCommand(in.others[0])
 	default:
-		found.Remedy = "if etcdroll runs in another namespace, add this one to its namespaces"
-		if len(in.others) > 0 {
-			found.Remedy = "etcdroll runs in namespace " + strings.Join(in.others, ", ") + ". Check it with " + flags.DoctorCommand(in.others[0]) + ", or add this namespace to it"
-		}
+		found.Remedy = "if etcdroll runs in another namespace, add this one to its namespaces (" + SeveralNamespaces +
+			"). For a new installation, from a clone: " + installGuide
 		makeInstall := "make install NAMESPACE=" + in.Namespace
-		found.Remedy += " (" + SeveralNamespaces + "). For a new installation, from a clone: " + installGuide
 		if flags == "" { // otherwise it would install into another cluster
 			found.Commands = []string{makeInstall}
 		}

@@ -45,6 +45,17 @@ func (f ClusterFlags) Command(line string) string {
 	})
 }
 
+// InMessage adds the flags to each command in a text of the function, which knows no flags. Such a text can quote an
+// earlier message, so a command may also stand in its middle.
+func (f ClusterFlags) InMessage(message string) string {
+	const before = "run: "
+	parts := strings.Split(message, before)
+	for i := 1; i < len(parts); i++ {
+		parts[i] = f.Command(parts[i])
+	}
+	return strings.Join(parts, before)
+}
+
 // Advice returns the advice as text, with the flags in its command.
 func (f ClusterFlags) Advice(a advice.Advice) string {
 	a.Command = f.Command(a.Command)

@@ -60,7 +60,7 @@ func (p Problem) details(style terminal.Style) (lines []string) {
 	label := "cause: "
 	for i, fact := range p.Evidence {
 		if fact != "" && !slices.Contains(p.Evidence[:i], fact) {
-			lines = append(lines, style.Wrap(indent+label, deeper, terminal.OneLine(unlessSaid(fact, p.Evidence[:i])))...)
+			lines = append(lines, style.Wrap(indent+label, deeper, p.Flags.InMessage(terminal.OneLine(unlessSaid(fact, p.Evidence[:i]))))...)
 			label = "also: "
 		}
 	}

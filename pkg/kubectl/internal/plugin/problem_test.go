@@ -38,16 +38,3 @@ func TestEachCommandGetsTheFlagsOnceAndQuotedTextNone(t *testing.T) {
 		}
 	}
 }
-
-func TestTheWordsOfAPodBecomeNoAdvice(t *testing.T) {
-	for command, isAdvice := range map[string]bool{
-		"kubectl etcdroll resume etcd -n db":     true,
-		"kubectl -n db logs job/snap":            true,
-		"kubectl delete pvc --all":               false,
-		"kubectl -n db logs job/snap && echo hi": false,
-	} {
-		if _, advice := SplitMessage("it has failed; to go on, run: " + command); (advice.Command == command) != isAdvice {
-			t.Errorf("%s: %+v", command, advice)
-		}
-	}
-}

@@ -19,6 +19,9 @@ type cause struct {
 	evidence   []string
 	advice     advice.Advice
 	lastResort advice.Advice
+
+	// endsByRepair says that etcdroll is about to replace the one pod that is down.
+	endsByRepair bool
 }
 
 // The predicates, which follow the name of the StatefulSet.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
@@ -60,7 +61,7 @@ func (s *Status) Diagnose(e Evidence) {
 	found := d.firstCause()
 	// Whatever the cause is, nobody may decide on a pod without knowing that its data would go.
 	if len(d.faults.claims) > 0 && !d.claimsComeFirst() {
-		found.evidence = append(found.evidence, describeClaims(d.faults.claims))
+		found.evidence = slices.Insert(found.evidence, 0, describeClaims(d.faults.claims))
 	}
 	if s.operator == "" {
 		found = e.withPinnedVolume(found, cluster, o.Record.Jobs.NoNode)
@@ -105,6 +106,10 @@ func (d causeFinder) membersDown() cause {
 	if first.Cause == diagnosis.OutdatedCA {
 		return c
 	}
+	if c.endsByRepair = d.isAboutToRepair(); c.endsByRepair {
+		c.advice = advice.Say("No action is needed, because etcdroll is about to give it the latest template.")
+		return c
+	}
 	if d.Reason == rollout.ReasonPodNotRecreated && d.signs[first.Subject].NotCreated == "" {
 		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}
@@ -144,6 +149,17 @@ func (d causeFinder) membersDown() cause {
 	return c
 }
 
+// isAboutToRepair says that a new template has just arrived for the one pod that is down, and that nothing is known to
+// hold it. If the function does not act within this time, something does.
+func (d causeFinder) isAboutToRepair() bool {
+	const usualDelay = 30 * time.Second
+	o, first := d.observed, d.troubles[0]
+	isFree := d.Phase == rollout.PhaseRolling && d.recordIsCurrent() && d.offer.Text == ""
+	needsIt := d.cluster.Deletion.Pod(first.Subject).NeedsNew && !first.Cause.OutlastsTemplate()
+	isOnlyFault := len(d.troubles) == 1 && len(d.faults.claims) == 0 && d.Health.State != noQuorum
+	return isFree && needsIt && isOnlyFault && d.now.Sub(o.Record.Started) < usualDelay
+}
+
 // functionCutOff blames no member for a silence that only the function meets.
 func (d causeFinder) functionCutOff() cause {
 	if d.Phase != rollout.PhaseBlocked || d.Reason != rollout.ReasonMemberUnreachable || d.Health.State != allUp {
@@ -180,7 +196,7 @@ func (d causeFinder) rolloutFault() (string, advice.Advice) {
 		return "the new template is refused: " + found.Key + ": " + found.What, found.Advice
 	}
 	if d.observed.Record.RehearsalSays != "" {
-		return d.failedRehearsal(), advice.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
+		return d.failedRehearsal(), advice.Say("If the template is right, supply what it lacks, and etcdroll retries. Otherwise correct it.")
 	}
 	return "", advice.Advice{}
 }
@@ -198,6 +214,8 @@ func (d causeFinder) waitBeforeRepair() advice.Advice {
 	})
 	switch {
 	case pod == nil, d.HaltID != "": // every halt says how to end it
+		return advice.Advice{}
+	case len(d.faults.claims) > 0: // the data must be safe before a rollout goes on
 		return advice.Advice{}
 	case d.observed.Paused:
 		return advice.Say("The pause keeps the new template from "+pod.Subject+".").
@@ -220,7 +238,7 @@ func (d causeFinder) blockedTemplate() cause {
 	case d.Reason == rollout.ReasonRehearsalFailed && d.Refused:
 		c.evidence, forward = []string{d.wordsOfFunction()}, "Correct the template."
 	case d.Reason == rollout.ReasonRehearsalFailed:
-		c.evidence, forward = []string{d.wordsOfFunction()}, "If the template is right, supply what it lacks; etcdroll retries."
+		c.evidence, forward = []string{d.wordsOfFunction()}, "If the template is right, supply what it lacks, and etcdroll retries. Otherwise:"
 	case found != nil && d.findingsLead:
 		c.key, c.evidence, forward, d.revert = found.Key, []string{found.What}, strings.TrimSuffix(found.Remedy, ".")+".", c.advice
 	case !d.Refused:

@@ -181,7 +181,7 @@ func (n *Narrator) Present(s Status) (lines []Told) {
 	for _, text := range texts {
 		lines = append(lines, n.line(s.now, text))
 	}
-	if p := s.Problem(); p.What != "" && !s.mayStillStart() {
+	if p := s.Problem(); p.What != "" && !s.mayStillStart() && !s.cause.endsByRepair {
 		n.justTold = p
 	}
 	return lines
@@ -249,6 +249,8 @@ func (s Status) standstill() (gist string, texts []string) {
 	}
 	p := s.Problem()
 	switch {
+	case s.Cause != "" && s.cause.endsByRepair:
+		return "repair", []string{strings.TrimSuffix(terminal.OneLine(s.Cause), ".") + "; etcdroll is about to replace it, so no action is needed"}
 	case s.mayStillStart():
 		// If it does not, the halt has the advice.
 		evidence := strings.TrimSuffix(terminal.OneLine(strings.Join(p.Evidence, "; ")), ".")
@@ -258,7 +260,7 @@ func (s Status) standstill() (gist string, texts []string) {
 		if isStopped {
 			title = stopWords(s.Phase, s.Reason)
 		}
-		texts = []string{safetext.WithDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; ")))}
+		texts = []string{safetext.WithDetail(title, s.Flags.InMessage(terminal.OneLine(strings.Join(p.Evidence, "; "))))}
 		texts = slices.Concat(texts, p.Quotes(terminal.Style{}), []string{"  etcd: " + s.Health.String()}, p.WhatToDo(terminal.Style{}))
 	case s.Phase == rollout.PhasePaused && s.Paused:
 		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
@@ -300,16 +302,15 @@ func (s Status) awaited() (text, detail string) {
 		return "waiting until all members are healthy", ""
 	case restarts && o.Probed && guard.ReadyFor(o.Snapshot, index) <= o.Limits.ReadyTime(o.Set.MinReady)+believedAfter:
 		return "", ""
-	case s.Reason == rollout.ReasonRehearsing, s.Reason == rollout.ReasonRunningHook:
-		// Only the function's message says why the pod of a Job does not start.
+	case s.Reason == rollout.ReasonRehearsing, s.Reason == rollout.ReasonRunningHook, s.Reason == rollout.ReasonEvicting:
+		// Only the function's message says why the pod of a Job does not start, or which drain goes first.
 		return "waiting: " + terminal.OneLine(s.Message), ""
 	case s.Reason == rollout.ReasonMovingLeader:
 		return "waiting until the leadership has moved, and clients have followed", ""
 	case s.Reason == rollout.ReasonReconnecting:
 		return "waiting until clients and peers have found the restarted member", ""
 	case s.Reason == rollout.ReasonNotHealthy, s.Reason == rollout.ReasonMemberBusy:
-		message, _ := plugin.SplitMessage(s.Message)
-		return "waiting until all members are healthy", message
+		return "waiting until all members are healthy", s.Flags.InMessage(s.offer.fact)
 	}
 	return "waiting until all members are healthy and the cool-down is over", ""
 }

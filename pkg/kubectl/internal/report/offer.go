@@ -8,7 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/safetext"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -29,12 +29,16 @@ type Offer struct {
 	isRisky bool
 }
 
+// Parts returns what the message says, and its command.
+func (o Offer) Parts() (fact string, command advice.Advice) { return o.fact, o.advice }
+
 // Rejudge takes a status that the function has written, or would write.
 func (s Status) Rejudge(status rollout.Status, record rollout.Record) Offer {
-	rest, proposal := deletion.Cut(status.Message)
+	message := stored.ReadMessage(status.Message)
+	rest, proposal := message.String(), message.Proposal
 	switch {
 	case proposal.Action == 0:
-		return withoutDeletion(rest, record.Command)
+		return withoutDeletion(message, record.Command)
 	case s.deletionFacts == nil, proposal.Action == deletion.Accept && s.deletionFacts().NobodyAnswers:
 		next := advice.Say("").Run("For the next step", "kubectl etcdroll status "+s.Name+" -n "+s.Namespace)
 		return Offer{Message: rest + "; for the next step, run: " + next.Command, fact: rest, advice: next}
@@ -48,7 +52,7 @@ func (s Status) Rejudge(status rollout.Status, record rollout.Record) Offer {
 	pod, isAboutOnePod := facts.Pod(proposal.Pod), proposal.Action == deletion.Delete || proposal.Action == deletion.Update
 	hasRecovered := pod.Serves && status.Reason != rollout.ReasonDeleteNeeded
 	isGone := proposal.Action == deletion.Delete && !pod.Exists
-	offer, ruling := withoutDeletion(rest, ""), deletion.Judge(proposal, facts)
+	offer, ruling := withoutDeletion(message, ""), deletion.Judge(proposal, facts)
 	switch isForbidden := ruling.Answer == deletion.Forbidden; {
 	case isAboutOnePod && (hasRecovered || isGone || !pod.NeedsNew), isForbidden && proposal.Action == deletion.Accept:
 		return offer
@@ -58,21 +62,20 @@ func (s Status) Rejudge(status rollout.Status, record rollout.Record) Offer {
 		return offer
 	}
 	words := deletion.Offer(proposal, facts, ruling)
-	offer.Text, offer.advice = safetext.OneLine(words+": "+ruling.Command, offerWidth), plugin.StoredAdvice(words, ruling.Command)
+	offer.Text, offer.advice = safetext.OneLine(words+": "+ruling.Command, offerWidth), advice.Message{Words: words, Command: ruling.Command}.Advice()
 	offer.Message, offer.pod, offer.isRisky = rest+"; "+offer.Text, proposal.Pod, ruling.Answer == deletion.Choice
 	return offer
 }
 
 // withoutDeletion keeps only a command that reads, or checks everything itself, such as disarm. The record names any other.
-func withoutDeletion(message, recorded string) Offer {
-	fact, advice := plugin.SplitMessage(message)
-	offer := Offer{Message: message, fact: fact, advice: advice}
+func withoutDeletion(m advice.Message, recorded string) Offer {
+	offer := Offer{Message: m.String(), fact: m.Fact, advice: m.Advice()}
 	switch {
 	case recorded == "":
-	case advice.Command == recorded:
-		offer.Text = strings.TrimPrefix(message, fact+"; ")
-	case strings.HasSuffix(message, ": "+recorded):
-		offer.fact = message[:max(0, strings.LastIndex(strings.TrimSuffix(message, recorded), "; "))]
+	case m.Command == recorded:
+		offer.Text = m.Words + ": " + m.Command
+	case strings.HasSuffix(m.Fact, ": "+recorded):
+		offer.fact = m.Fact[:max(0, strings.LastIndex(strings.TrimSuffix(m.Fact, recorded), "; "))]
 		offer.Message = offer.fact
 	}
 	return offer
@@ -85,7 +88,7 @@ func (s *Status) addOffer(o roll.Observed) {
 	}
 	status, record := o.Status, o.Record
 	if record.Target != "" && record.Target != o.Set.UpdateRevision { // it was made for another template
-		status.Message, _ = deletion.Cut(status.Message)
+		status.Message = stored.ReadMessage(status.Message).String()
 		record.Command = ""
 	}
 	s.offer = s.Rejudge(status, record)

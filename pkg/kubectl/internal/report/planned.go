@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -44,6 +45,20 @@ func restartingPod(o roll.Observed) string {
 func onlyEvicts(o roll.Observed) bool {
 	hasReopened := o.Status.Phase == rollout.PhaseConverged && phaseOf(o) == rollout.PhasePending
 	return o.Record.Eviction != nil && isUnchanged(o) && hasReopened
+}
+
+// evictionsInTheWay counts those since the rollout began, or last restarted a pod. It is 0 unless there are more than the
+// drain of each node would explain, and unless nothing else holds the rollout.
+func evictionsInTheWay(o roll.Observed) int {
+	since := o.Record.Started
+	for _, pod := range o.Record.Pods {
+		since = slices.MaxFunc([]time.Time{since, pod.Began}, time.Time.Compare)
+	}
+	count := len(lookup.Where(o.Record.Evicted, func(e rollout.AllowedEviction) bool { return e.At.After(since) }))
+	if count <= o.Set.Replicas || !HasRollout(o) || o.StandsStill() {
+		return 0
+	}
+	return count
 }
 
 // evictionIsOverdue needs an eviction in the record.

@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
@@ -40,7 +41,8 @@ func (s *Status) addSettingsProblem(mayRestOnUser bool) {
 	if p == nil || strings.HasSuffix(s.observed.Status.Message, p.Message) || s.cause.code == string(diagnosis.OutdatedCA) {
 		return
 	}
-	fact, note := plugin.SplitMessage(p.Message)
+	message := stored.ReadMessage(p.Message)
+	fact, note := message.Fact, message.Advice()
 	switch hasOther := s.Problem().What != ""; {
 	case !s.observed.Set.Managed:
 		note.Text = "this command cannot work out how to ask the members: " + fact +

@@ -68,7 +68,16 @@ func happened(at time.Time, text string) Happening {
 }
 
 func (s Story) jobs() []Happening {
-	return []Happening{happened(s.Jobs.FirstPassed, "rehearsal passed"), happened(s.Jobs.Before, "hooks.before passed")}
+	return []Happening{happened(s.Jobs.FirstPassed, "rehearsal passed"), hookPassed(s.Jobs.Before, "hooks.before passed", s.Jobs.BeforeJob)}
+}
+
+// hookPassed names the Job, by which a person finds what the hook has saved.
+func hookPassed(at time.Time, text, job string) Happening {
+	h := happened(at, text)
+	if job != "" {
+		h.Text += " (Job " + safetext.OneLine(job, 63) + ")"
+	}
+	return h
 }
 
 func (s Story) elections() (list []Happening) {
@@ -111,7 +120,7 @@ func (s Story) pods() (list []Happening) {
 		if ready.At = times.Ready; s.watches > 0 && times.Finished.IsZero() {
 			ready.Text += "; watching it for " + ShortDuration(s.watches.Seconds())
 		}
-		list = append(list, restart, ready, happened(times.AfterEach, "hooks.afterEach passed for "+name))
+		list = append(list, restart, ready, hookPassed(times.AfterEach, "hooks.afterEach passed for "+name, times.AfterEachJob))
 	}
 	for _, u := range s.Unguarded {
 		list = append(list, happened(u.At, s.set.PodName(u.Index)+" was restarted without the checks of etcdroll (unguarded)"))

@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
@@ -55,13 +56,13 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 		add("no action needed", s.whyNoAction())
 	}
 	if wide && s.Cause != "" && !s.Converged {
-		add("etcdroll's last report", s.offer.fact)
+		add("etcdroll's last report", s.Flags.InMessage(s.offer.fact))
 	}
 	for _, text := range s.restartTexts(wide) {
 		add("restarted", text)
 	}
 	if r := s.DrainRefused; r != nil {
-		why, _ := plugin.SplitMessage(r.Why)
+		why := s.Flags.InMessage(stored.ReadMessage(r.Why).Fact)
 		add("drain", "refused "+ShortDuration(max(0, s.now.Sub(r.At).Seconds()))+" ago: "+why)
 	}
 	if s.Job != nil {
@@ -90,7 +91,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 
 // activity says what happens while nothing is wrong.
 func (s Status) activity(p plugin.Problem) string {
-	text := strings.Join(p.Evidence, "; ")
+	text := s.Flags.InMessage(strings.Join(p.Evidence, "; "))
 	switch {
 	case text == "", s.Reason == "", s.Reason == rollout.ReasonPaused, s.hasNothingToRoll(), s.isInStep():
 		return text
@@ -105,7 +106,7 @@ var betweenRestarts = []rollout.Reason{rollout.ReasonReconnecting, rollout.Reaso
 func (s Status) whyNoAction() string {
 	isOnTime := s.isInStep() && s.Step.Left > 0
 	switch {
-	case s.Paused, s.DrainRefused != nil, s.notRunning, s.podWarning != "":
+	case s.Paused, s.DrainRefused != nil, s.notRunning, s.podWarning != "", evictionsInTheWay(s.observed) > 0:
 	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
 	case s.onlyRestarts() && s.observed.Record.Eviction != nil:
@@ -267,7 +268,7 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 	case s.IsDegraded():
 		reason, message = "MemberDown", strings.Join(s.Down, "; ")
 	case s.Converged && s.DrainRefused != nil:
-		reason, message = "DrainRefused", s.DrainRefused.Why
+		reason, message = "DrainRefused", s.Flags.InMessage(s.DrainRefused.Why)
 	case s.Converged && s.Paused:
 		reason, message = "Paused", "to allow the next rollout, run: "+s.Command("resume")
 	case s.Converged:

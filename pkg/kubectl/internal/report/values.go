@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -232,11 +233,17 @@ func isUnchanged(observed roll.Observed) bool {
 	return observed.Set.StatusCurrent() && observed.Status.ConvergedRevision == observed.Set.UpdateRevision
 }
 
-// HookBlocks says that a hook has failed again beside a stranded pod. Like a halt, that lasts until a person acts.
-func (s Status) HookBlocks() bool {
-	job, isResumed := s.observed.Record.Jobs.Current, s.observed.ResumeToken != ""
-	isAnswered := isResumed || job == nil || job.Over || !s.recordIsCurrent()
-	return s.Phase == rollout.PhaseBlocked && s.Reason == rollout.ReasonHookFailed && !isAnswered
+// JobNeedsPerson says that etcdroll lacks a permission for a Job, or that a hook has failed again beside a stranded pod.
+// Like a halt, both last until a person acts.
+func (s Status) JobNeedsPerson() bool {
+	jobs, isResumed := s.observed.Record.Jobs, s.observed.ResumeToken != ""
+	switch {
+	case s.Phase != rollout.PhaseBlocked, !s.recordIsCurrent():
+		return false
+	case s.Reason == rollout.ReasonJobRefused:
+		return jobs.Denied
+	}
+	return s.Reason == rollout.ReasonHookFailed && !isResumed && jobs.Current != nil && !jobs.Current.Over
 }
 
 func IsConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }
@@ -317,6 +324,10 @@ func (s *Status) addReason(observed roll.Observed) {
 	}
 	if observed.SkipsWindows() && !s.Converged {
 		s.Notes = append(s.Notes, "a person has let this revision pass its windows, with the annotation "+keys.AnnotationWindowWaived)
+	}
+	if count := evictionsInTheWay(observed); count > 0 {
+		s.Notes = append(s.Notes, fmt.Sprintf("%d evictions have come since the rollout last restarted a pod, and each one goes first. "+
+			"If no node is drained, slow down the tool that evicts", count))
 	}
 	if observed.Paused && s.Reason != rollout.ReasonPaused {
 		s.addNote(advice.Say("the StatefulSet is paused, so the rollout restarts no further member.").Run("To continue", s.Command("resume")))

@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
@@ -45,10 +46,10 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 	}
 	set := cluster.Namespace + "/" + name
 	if observed.AlarmsRead != snapshot.Yes {
-		why, advised := plugin.SplitMessage(whyNoAlarms(observed))
+		why := stored.ReadMessage(whyNoAlarms(observed))
 		return plugin.Problem{
-			What: "cannot read the alarms of " + set, Evidence: []string{why}, Flags: cluster.Flags,
-			Advice: []advice.Advice{advised, advice.Say("").Run("For more", cluster.Flags.PluginCommand("status", cluster.Namespace, name))},
+			What: "cannot read the alarms of " + set, Evidence: []string{why.Fact}, Flags: cluster.Flags,
+			Advice: []advice.Advice{why.Advice(), advice.Say("").Run("For more", cluster.Flags.PluginCommand("status", cluster.Namespace, name))},
 		}
 	}
 	if !slices.ContainsFunc(observed.Alarms, func(a snapshot.Alarm) bool { return a.Kind == snapshot.AlarmNoSpace }) {

@@ -113,7 +113,7 @@ func (e *examination) checkDrains() (list []check.Finding) {
 	for _, set := range e.managed {
 		if r := plugin.RefusedDrain(set, e.Clock()); r != nil {
 			list = append(list, check.Finding{Severity: check.Warn, Code: "DrainRefused",
-				What:   fmt.Sprintf("a drain was refused for %s/%s %s ago: %s", set.Namespace, set.Name, max(0, e.Clock().Sub(r.At)).Truncate(time.Second), r.Why),
+				What:   fmt.Sprintf("a drain was refused for %s/%s %s ago: %s", set.Namespace, set.Name, max(0, e.Clock().Sub(r.At)).Truncate(time.Second), e.Flags.InMessage(r.Why)),
 				Remedy: "if this does not end, look at the members: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)})
 		}
 	}

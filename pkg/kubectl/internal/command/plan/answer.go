@@ -30,7 +30,7 @@ type answer struct {
 // the next one, so it may know of a block that is not recorded yet.
 func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	a := answer{phase: s.PhaseWord()}
-	fact, offered := plugin.SplitMessage(offer.Message)
+	fact, offered := offer.Parts()
 	isStopped := p.Next.Outcome == roll.Blocked.String() || p.Next.Outcome == roll.Halted.String()
 	takesStep := p.Next.Outcome == roll.Stepped.String()
 	known, staysHalted := s.ProblemFor(wide), p.Phase == rollout.PhaseHalted && !takesStep
@@ -62,6 +62,7 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	default:
 		a.problem = plugin.Problem{Flags: s.Flags, Advice: []advice.Advice{p.Next.advice, offered}}
 	}
+	fact = s.Flags.InMessage(fact)
 	a.step = fact
 	if isInTitle := p.Next.Reason == a.phase; !isInTitle {
 		a.step = p.Next.Reason + ": " + fact

@@ -140,7 +140,7 @@ files show no mistake. -o wide adds each change, and what it could not check.
 Exit codes:
   0  the rollout continues or would begin, or there is nothing to do
   1  error
-  2  the rollout cannot continue or would be blocked; the output says why`,
+  2  the rollout cannot continue or would be blocked, or this command cannot tell; the output says why`,
 		Example: `  kubectl etcdroll plan etcd -n prod
   helm template etcd ./chart | kubectl etcdroll plan -f - -n prod
   kubectl etcdroll plan -f etcd.yaml --against <(git show main:etcd.yaml)`,

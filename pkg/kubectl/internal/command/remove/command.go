@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/past"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 )
@@ -35,7 +36,8 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Use: "remove NAME... | --all | -A", Short: "Let Kubernetes update StatefulSets by itself again",
 		Long: `Unlocks each StatefulSet, and removes the label and all annotations of etcdroll. From then on,
 Kubernetes updates the pods by itself. Run the command before you uninstall etcdroll.
-Otherwise, the StatefulSets stay locked, and ignore each new template.
+Otherwise, the StatefulSets stay locked, and ignore each new template. The history is in the
+annotations, so the command prints it once more.
 
 Without --force, the command restarts no pod. So it changes nothing during a rollout, because
 Kubernetes would then replace the remaining pods without any check. The error says what to do first.
@@ -160,6 +162,9 @@ func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name st
 		return err
 	}
 	o.Printf("%s/%s: %s\n  %s", c.Namespace, name, result, strings.Join(changes, "\n  "))
+	if history := past.Read(ctx, c, live.Set); !history.IsEmpty() {
+		o.PrintLines(append([]string{"the history that goes with the annotations:"}, history.Lines(o.Style())...))
+	}
 	o.next = append(o.next, facts.next()...)
 	return err
 }

@@ -69,7 +69,7 @@ Otherwise 2 comes before 3, and 3 before 1.
 Exit codes:
   0  the rollout has finished, or with --for=accepted only has to wait
   1  it has not finished within --timeout, or a member is still down
-  2  it has halted, a hook has failed, or its template is refused; the error says why and what to do
+  2  it has halted, a hook has failed or may not run, or its template is refused; the error says why
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted\n" +
 			"  kubectl etcdroll wait --all -n prod",
@@ -165,7 +165,7 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 	switch {
 	case s.Converged && !s.IsDegraded():
 		w.printConverged(s)
-	case s.Refused, s.HookBlocks(), s.Phase == rollout.PhaseHalted && !isResumed && !s.AutoResumes:
+	case s.Refused, s.JobNeedsPerson(), s.Phase == rollout.PhaseHalted && !isResumed && !s.AutoResumes:
 		return true, s.Problem().Fail(plugin.ExitStop)
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
