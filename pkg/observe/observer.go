@@ -85,8 +85,6 @@ type Observation struct {
 // Connection is how the members were asked, for the commands with which a person changes etcd.
 func (s *Observation) Connection() members.Connection { return s.connection }
 
-func (s *Observation) isForDrain() bool { return s.Intent.Kind == roll.Evict && !s.Intent.CanWait }
-
 // Decide makes an observation and decides what to do. intent is what the event asked for.
 // Decide begins with the StatefulSet and its pods, and reads more only if roll.Next needs it.
 // So if there is nothing to do, it connects to no member and reads no Secret.
