@@ -109,12 +109,12 @@ func leaveGoAndTheCheckout(u *user) {
 }
 
 // installTheNpmPackage adds the tarball to a project whose lock file has our versions of Pulumi's SDKs, because only
-// those are in npm's cache.
+// those are in npm's cache. To resolve the peer dependencies again, npm would need the registry.
 func installTheNpmPackage(u *user) {
 	u.Helper()
 	u.types(helmWithoutTLS + `cd ~/project
 npm pkg set name=project
-npm install --offline --ignore-scripts --no-audit --no-fund ~/downloads/etcdroll-pulumi-*.tgz
+npm install --offline --legacy-peer-deps --ignore-scripts --no-audit --no-fund ~/downloads/etcdroll-pulumi-*.tgz
 node -e 'assert.equal(typeof require("@etcdroll/pulumi").Etcdroll, "function")'
 helm pull "oci://$REGISTRY/charts/etcdroll" --version "${VERSION#v}" --untar
 diff -r etcdroll node_modules/@etcdroll/pulumi/dist/chart`)
