@@ -186,7 +186,8 @@ func (v *view) failsBesideAQuorum(i int) bool {
 // failsWithoutAQuorum needs more than silence, because the fault may be in the network of the function.
 func (v *view) failsWithoutAQuorum(i int) bool {
 	m := v.o.Member(i)
-	isTrusted := v.o.Pod(i).Ready && v.o.isBlind()
+	// A pod that a sidecar keeps unready says as little against its member as a Ready one.
+	isTrusted := v.o.Pod(i).Ready && v.o.isBlind() || v.o.Pod(i).SidecarFails && !v.o.someMemberAnswers()
 	switch {
 	case v.downForLong(i) && v.o.Pod(i).Started.IsZero():
 		return true

@@ -32,7 +32,7 @@ var All = []Sabotage{
 		mutations.Of("The other pods are read once more right before the write."),
 	}, hasSeveralMembers},
 	{"lock", "The StatefulSet is locked as soon as the new pod exists.", "I3", []mutations.Edit{
-		{Func: "pkg/roll.unlockedStatefulSet", First: "if s := v.rec.Step; !v.o.allOnTarget() && (!s.loweredPartition() || s.PartitionChanged || !v.o.Pod(s.Index).Missing() && !s.isOldPod(v.o.Pod(s.Index))) { return Decision{}, false }"},
+		{Func: "pkg/roll.unlockedStatefulSet", First: "if s := v.rec.Step; !v.o.allOnTarget() && (!s.LoweredPartition() || s.PartitionChanged || !v.o.Pod(s.Index).Missing() && !s.IsOldPod(v.o.Pod(s.Index))) { return Decision{}, false }"},
 		{Func: "pkg/roll.endReplacement", First: "o.Set.Partition = o.Set.Replicas"},
 	}, hasPartition},
 	{"health", "The StatefulSet is marked as converged only after every pod is Ready for the cooldown and healthy, and Kubernetes has finished its update.", "I8", []mutations.Edit{

@@ -46,6 +46,9 @@ func (w *world) disarmIfUpdated() {
 
 // judgeWayOut is P6 for a manifest with a partition.
 func (w *world) judgeWayOut() {
+	if job := w.record.Jobs.Current; job != nil && job.Kind == rollout.JobAfterEach && w.status.Phase == rollout.PhaseRolling {
+		return // the rollout is under way, and a slow hook has only outlasted the story
+	}
 	for i := range w.replicas {
 		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != rollout.PhaseHalted && w.wayOut() == "" {
 			w.violate(wakesUpToDate, i, "a pod keeps the old template that it woke with, and no way out is printed")

@@ -117,6 +117,24 @@ var Exceptions = []Exception{
 		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },
 	},
 	{
+		"Kubernetes may not create the pod for a while", noFailedRevision,
+		"etcdroll does not take the current revision back while a pod is missing, because a person may have deleted the pod " +
+			"to give it that revision. So it misses what has happened before the pod is admitted.",
+		(*world).wasJustAdmitted,
+	},
+	{
+		"Kubernetes may not create the pod for a while", respectsWaits,
+		"The same, for a pause or a hold.",
+		(*world).wasJustAdmitted,
+	},
+	{
+		"a rehearsal has found no node, and the next one still runs", waitsForEvidence,
+		"Until one passes, no pod that would get the new template leaves its node, even if another pod has found a node with it since.",
+		func(w *world, i int) bool {
+			return w.record.Jobs.NoNode && w.record.Jobs.UnderWay() && w.nextRevision(i) == w.update
+		},
+	},
+	{
 		"no pod has the current revision", waitsForEvidence,
 		"A new template came while the last pod of a rollout was starting, and etcdroll lacks the permission for the " +
 			"status. The evicted pod would go back to a template that nothing shows any more, perhaps with an older etcd.",
@@ -140,6 +158,12 @@ var Exceptions = []Exception{
 			return e != nil && e.Index == i && !w.haltedAsUnhealthy()
 		},
 	},
+}
+
+// wasJustAdmitted is about a pod that Kubernetes creates from a current revision which etcdroll has promoted.
+func (w *world) wasJustAdmitted(int) bool {
+	isPromoted := w.record.Promotion != nil || w.current == w.update
+	return w.now == w.noPods.until && isPromoted && !w.onDelete
 }
 
 // looksLasting is the exception for passing faults. Its times keep it narrow; no property depends on them.
