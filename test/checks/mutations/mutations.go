@@ -574,7 +574,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/kubectl/internal/offline.peerURLsOf", First: `return ""`},
 		TestPackage: "./pkg/kubectl", Test: "TestFilesAloneShowMistakesThatTheFunctionRefusesToo"},
 	{Case: "ET-45", Rule: "Manifests are refused if the Service that names the members would select no pod.",
-		Edit:        Edit{Func: "pkg/kubectl/internal/command/plan.selectsNoPodAnyMore", First: `return false`},
+		Edit:        Edit{Func: "pkg/kubectl/internal/command/plan.losesQuorumOfPods", First: `return false`},
 		TestPackage: "./pkg/kubectl", Test: "TestAServiceThatLosesItsPodsIsRefusedOnlyIfNoMemberKeepsItsName"},
 	{Case: "ET-45", Rule: "A StatefulSet without a predecessor is refused if etcd would not start.",
 		Edit:        Edit{Func: "internal/template/successor.Cluster.CheckFirstStart", First: `return`},
