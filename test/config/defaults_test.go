@@ -128,7 +128,7 @@ func (e bareEtcd) makeMistakes() {
 	isRefusedFor("v3.6.61", etcdset.ToVersion("3.6.61"))
 	isRefusedFor("etcd-client", func(template *corev1.PodTemplateSpec) {
 		etcdset.ToVersion(e.set.Version)(template)
-		delete(template.Labels, "tier")
+		template.Labels["tier"] = "storage"
 	})
 	e.types("kubectl delete persistentvolumeclaims --all --wait=false --namespace " + e.set.Namespace)
 	isRefusedFor("data-etcd-", func(template *corev1.PodTemplateSpec) {
