@@ -441,6 +441,10 @@ func TestThePodOfARemovedMemberMayFailAndGo(t *testing.T) {
 		if blamesPod != wantsRefusal || !slices.Equal(slices.Sorted(slices.Values(p.PodsToReplace)), []string{"etcd-0", "etcd-1"}) {
 			t.Errorf("%d voters: %s", voters, cluster.out.String())
 		}
+		cluster.in.WriteString(asManifest(withSpec(t, "replicas: 2"), withArguments("--log-level=debug")))
+		if out := outputOf(t, cluster, "plan", "-f", "-"); strings.Contains(out, "unless it repairs the members") != wantsRefusal {
+			t.Errorf("%d voters: %s", voters, out)
+		}
 	}
 }
 

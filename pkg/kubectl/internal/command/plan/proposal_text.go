@@ -168,7 +168,9 @@ func isRefusedByServer(f finding) bool {
 func (p proposal) onlyMembersFail() bool {
 	ofMembers := []snapshot.Gate{guard.PodsReady, guard.MembersReachable, guard.LinearizableRead, guard.LeaderAgreed, guard.QuorumRemains}
 	isAboutMore := func(f finding) bool { return !slices.Contains(ofMembers, f.Gate) || f.Setting.Key != "" }
-	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore)
+	// Alone, QuorumRemains says that there are too few members, and not that one has failed.
+	isFault := func(f finding) bool { return f.Gate != guard.QuorumRemains }
+	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore) && slices.ContainsFunc(p.Findings, isFault)
 }
 
 const notCheckedInFull = "not checked in full, because this command reaches no member"
