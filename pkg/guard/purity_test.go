@@ -26,7 +26,7 @@ var allowedImports = append([]string{
 	module + "internal/release/etcdflags", module + "internal/advice/runbook", module + "internal/safetext",
 	"k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "reflect", "regexp",
-	"slices", "sort", "strconv", "strings", "time",
+	"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8",
 }, computing...)
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,

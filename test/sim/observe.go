@@ -77,7 +77,7 @@ func (w *world) observe(f *rollFn) {
 		o.Pods[i].NodeDrained = f.intent.Kind == roll.Evict && w.draining(i)
 	}
 	o.Budget = snapshot.Budget{Read: snapshot.Yes}
-	o.Template = snapshot.Template{Data: snapshot.Persistent, Grace: 30 * time.Second, Version: "3.6.16"}
+	o.Template = snapshot.Template{Data: snapshot.Persistent, Grace: gracePeriod, Version: "3.6.16"}
 	o.Template.Placement = revisionName(s.template) // each template may cure a pod that fits no node
 	if f.upToDate {
 		w.condition.changeObjects(o)
@@ -214,3 +214,5 @@ func (w *world) askMember(f *rollFn, i int) {
 		answer.Read = snapshot.Yes
 	}
 }
+
+const gracePeriod = 30 * time.Second

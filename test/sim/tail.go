@@ -100,7 +100,9 @@ func (s *stabilityWatch) isStable() bool {
 	}
 	unchangedFor := s.tick - s.lastChange
 	awaitsDrain := s.set.status.Reason == rollout.ReasonEvicting && unchangedFor <= ticksOf(awaitsDrainFor)
-	if unchangedFor <= s.timeouts || awaitsDrain {
+	// For a missing pod, the ready timeout begins only after the grace period.
+	awaitsPod := s.set.status.Phase == rollout.PhaseRolling && unchangedFor <= s.timeouts+ticksOf(gracePeriod)
+	if unchangedFor <= s.timeouts || awaitsDrain || awaitsPod {
 		s.decisionsInTime = s.decisionsMade()
 	}
 	idleDecisions := s.decisionsMade() - s.decisionsInTime
