@@ -65,6 +65,7 @@ if [[ -n $npm_registry ]]; then
   mkdir "$parts/npm"
   cp -R "$root"/pulumi/{package.json,README.md,dist} "$root/LICENSE" "$parts/npm"
   link_readme "$parts/npm"
+  sed -i "$to_tag" "$parts"/npm/dist/*.js
   cp -R "$parts/etcdroll/." "$parts/npm/dist/chart" # with the images of this release
   (cd "$parts/npm" && npm pkg set "version=${version#v}" && npm pack --ignore-scripts --pack-destination "$out") >&2
   package=$out/etcdroll-pulumi-${version#v}.tgz
