@@ -35,11 +35,16 @@ func Without(entries []metav1.ManagedFieldsEntry, manager string, fields ...fiel
 	return edit(entries, manager, fieldpath.NewSet(), fieldpath.NewSet(fields...))
 }
 
-// Released returns the managedFields in which neither the function nor the plugin owns a part of the lock.
+// Released returns the managedFields in which neither the function nor the plugin owns a part of the lock. The function's
+// entry for the status goes too. It has one if it has set currentRevision before Kubernetes did.
 func Released(entries []metav1.ManagedFieldsEntry, plugin string) (_ []metav1.ManagedFieldsEntry, changed bool) {
-	entries, byFunction := Without(entries, keys.FieldManager, updateStrategy, rollingUpdate, Partition)
-	entries, byPlugin := Without(entries, plugin, updateStrategy, rollingUpdate, Partition)
-	return entries, byFunction || byPlugin
+	kept := slices.DeleteFunc(slices.Clone(entries), func(e metav1.ManagedFieldsEntry) bool {
+		return e.Manager == keys.FieldManager && e.Subresource != ""
+	})
+	ownedStatus := len(kept) < len(entries)
+	kept, byFunction := Without(kept, keys.FieldManager, updateStrategy, rollingUpdate, Partition)
+	kept, byPlugin := Without(kept, plugin, updateStrategy, rollingUpdate, Partition)
+	return kept, ownedStatus || byFunction || byPlugin
 }
 
 // LostLabel says that a StatefulSet has lost its label other than by kubectl etcdroll remove, which releases the

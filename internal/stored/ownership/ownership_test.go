@@ -24,3 +24,20 @@ func TestPartitionOwnersAreReadFromManagedFields(t *testing.T) {
 		t.Errorf("no entries: %v", others)
 	}
 }
+
+// The function may set currentRevision a moment before Kubernetes would. Its name must not outlast kubectl etcdroll remove.
+func TestAReleasedStatefulSetHasNoOwnerOfOursInItsStatus(t *testing.T) {
+	ofStatus := func(manager, field string) metav1.ManagedFieldsEntry {
+		return metav1.ManagedFieldsEntry{Manager: manager, Subresource: "status", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:` + field + `":{}}}`)}
+	}
+	entries, changed := Released([]metav1.ManagedFieldsEntry{ofStatus("etcdroll", "currentRevision"), ofStatus("kube-controller-manager", "replicas")}, "plugin")
+	var owners []string
+	for _, e := range entries {
+		if !OwnedFields(e).Empty() {
+			owners = append(owners, e.Manager)
+		}
+	}
+	if !changed || !cmp.Equal(owners, []string{"kube-controller-manager"}) {
+		t.Errorf("changed %v, owners %v", changed, owners)
+	}
+}
