@@ -18,6 +18,8 @@ type Message struct {
 	// Proposal stands for a command that can stop a member. That was safe when the function wrote it, and may not be now.
 	// So the message does not have it, and whoever wants to show it asks package deletion again.
 	Proposal deletion.Proposal
+	// InSettingsFile says that the fact is a mistake in config.yaml.
+	InSettingsFile bool
 }
 
 // String is the message as the function has worded it, without the proposal.

@@ -60,8 +60,8 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 		"the first member has other data": {converged, up, func(m []snapshot.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "members differ", "Save each copy"},
 	} {
 		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
-		if s.Health.State != test.health || !strings.Contains(s.Advice, test.advice) || test.advice == "" && s.Advice != "" {
-			t.Errorf("%s: %s; %s; %s", name, s.Health, s.Cause, s.Advice)
+		if s.Health.State != test.health || !strings.Contains(s.JSON().Advice, test.advice) || test.advice == "" && s.JSON().Advice != "" {
+			t.Errorf("%s: %s; %s; %s", name, s.Health, s.Cause, s.JSON().Advice)
 		}
 	}
 }
@@ -89,8 +89,8 @@ func TestDoctorAndTheListReportMistakesInTheSettings(t *testing.T) {
 func TestAMemberWithoutALeaderIsNotShownAsAFollower(t *testing.T) {
 	cutOff := func(m []snapshot.Member) { m[1].Leader, m[1].Read = 0, snapshot.No }
 	s := exampleStatefulSet{set: newStatefulSet(markConverged), pods: testPods(oldRevision, oldRevision, oldRevision), changeMembers: cutOff}.status()
-	if screen := strings.Join(s.Lines(terminal.Style{}, false), "\n"); strings.Count(screen, "leaderless") != 1 || s.Members[1].Role != "follower" {
-		t.Errorf("role in JSON: %s\n%s", s.Members[1].Role, screen)
+	if screen := strings.Join(s.Lines(terminal.Style{}, false), "\n"); strings.Count(screen, "leaderless") != 1 || s.JSON().Members[1].Role != "follower" {
+		t.Errorf("role in JSON: %s\n%s", s.JSON().Members[1].Role, screen)
 	}
 }
 

@@ -19,8 +19,9 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 	"github.com/etcdroll/etcdroll/test/lib/golden"
 )
 
@@ -29,7 +30,7 @@ func TestStatusShowsTheMembers(t *testing.T) {
 	if code, text := cluster.run(t, "status", "etcd", "-o", "json"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	var s report.Status
+	var s render.Status
 	if err := json.Unmarshal(cluster.out.Bytes(), &s); err != nil {
 		t.Fatal(err)
 	}
@@ -119,13 +120,13 @@ func TestAnInterruptedListHasNoEmptyRow(t *testing.T) {
 }
 
 // testLiveSet reads the StatefulSet etcd as `status -w` does.
-func testLiveSet(t *testing.T, c *testCluster) *report.LiveSet {
+func testLiveSet(t *testing.T, c *testCluster) *evidence.LiveSet {
 	t.Helper()
 	cluster, err := c.cli().Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	live, err := report.NewLiveSet(t.Context(), cluster, "etcd")
+	live, err := evidence.NewLiveSet(t.Context(), cluster, "etcd")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,12 +136,12 @@ func testLiveSet(t *testing.T, c *testCluster) *report.LiveSet {
 func TestANewPodDoesNotGetTheAnswerOfTheOldPod(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(), oldRevision)...)
 	live := testLiveSet(t, cluster)
-	live.Answer = report.AskMembers(t.Context(), live.Cluster, "etcd")
-	if got := live.Status().Members[2].Role; got != "leader" {
+	live.Answer = evidence.AskMembers(t.Context(), live.Cluster, "etcd")
+	if got := render.Of(live.Cluster, live.Situation()).JSON().Members[2].Role; got != "leader" {
 		t.Fatalf("role %q", got)
 	}
 	live.Pods["etcd-2"] = newPod(2, oldRevision, func(p *corev1.Pod) { p.UID = "another" })
-	if got := live.Status().Members[2].Role; got == "leader" {
+	if got := render.Of(live.Cluster, live.Situation()).JSON().Members[2].Role; got == "leader" {
 		t.Error("the new pod has the role of the old one")
 	}
 }

@@ -15,8 +15,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/test/lib/golden"
@@ -40,7 +42,7 @@ func testPods(revisions ...string) []*corev1.Pod {
 }
 
 // status returns what the commands show of this StatefulSet.
-func (s exampleStatefulSet) status() report.Status {
+func (s exampleStatefulSet) status() render.View {
 	podNamed := func(name string) *corev1.Pod {
 		for _, p := range s.pods {
 			if p.Name == name {
@@ -58,10 +60,13 @@ func (s exampleStatefulSet) status() report.Status {
 		observed.Probed, observed.Members, observed.Commit, observed.AlarmsRead = true, members, 100, snapshot.Yes
 		observed.Budget = snapshot.Budget{Read: snapshot.Yes}
 	}
-	shown := report.New("", s.set, observed)
 	cluster, _ := newTestCluster(revision(oldRevision, 1), revision(newRevision, 2, withEtcd(func(c *corev1.Container) { c.Image = "registry.example/etcd:v3.6.61" }))).cli().Connect()
-	shown.Diagnose(report.ReadEvidence(context.Background(), cluster, s.set, s.pods))
-	return shown
+	return render.View{Situation: situation.Of(s.set, observed, evidence.Read(context.Background(), cluster, s.set, s.pods))}
+}
+
+// withoutPods is what the StatefulSet itself shows.
+func withoutPods(set *appsv1.StatefulSet) render.View {
+	return render.View{Situation: situation.Of(set, observe.Read(set, nil, noon), situation.Evidence{})}
 }
 
 // rolling starts a rollout that is at the given step.
@@ -151,14 +156,14 @@ func TestTheStatusInColour(t *testing.T) {
 const withNamespace, withoutNamespace = true, false
 
 func TestTheStatusOfSeveralStatefulSets(t *testing.T) {
-	var sets []report.Status
+	var sets []render.View
 	for _, name := range []string{"converged", "cooling", "blocked", "halted", "pending", "paused"} {
 		set := exampleStatefulSets()[name].set
 		set.Name = "etcd-" + name
-		sets = append(sets, report.New("", set, observe.Read(set, nil, noon)))
+		sets = append(sets, withoutPods(set))
 	}
 	for _, width := range []int{80, 200} {
-		wantOutput(t, fmt.Sprintf("status-all-%d", width), strings.Join(report.Table(sets, terminal.Style{Width: width}, withNamespace, notWide), "\n")+"\n")
+		wantOutput(t, fmt.Sprintf("status-all-%d", width), strings.Join(render.Table(sets, terminal.Style{Width: width}, withNamespace, notWide), "\n")+"\n")
 	}
 }
 
@@ -173,11 +178,11 @@ func TestOldOrMissingAnnotationsAreNotConverged(t *testing.T) {
 		"the set is being deleted": func(s *appsv1.StatefulSet) { now := metav1.Now(); s.DeletionTimestamp = &now },
 	} {
 		set := newStatefulSet(markConverged)
-		if !report.New("", set, observe.Read(set, nil, noon)).Converged {
+		if !withoutPods(set).Converged {
 			t.Fatal("the StatefulSet to change is not converged")
 		}
 		change(set)
-		if report.New("", set, observe.Read(set, nil, noon)).Converged {
+		if withoutPods(set).Converged {
 			t.Errorf("%s: counts as converged", name)
 		}
 	}
@@ -192,8 +197,8 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 	for name, lines := range map[string][]string{
 		"one set with authentication": authenticated.Lines(terminal.Style{}, notWide),
 		"one set without":             unauthenticated.Lines(terminal.Style{}, notWide),
-		"all with authentication":     report.Table([]report.Status{authenticated}, terminal.Style{}, withoutNamespace, notWide),
-		"one of them without":         report.Table([]report.Status{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide),
+		"all with authentication":     render.Table([]render.View{authenticated}, terminal.Style{}, withoutNamespace, notWide),
+		"one of them without":         render.Table([]render.View{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide),
 	} {
 		if text := strings.Join(lines, "\n"); !golden.Matches(t, name, text) {
 			t.Errorf("%s:\n%s", name, text)
@@ -215,7 +220,7 @@ func TestTheCommandOfABlockedRolloutCanBePasted(t *testing.T) {
 	c.members[0] = snapshot.Member{Problem: snapshot.Unreachable}
 	cluster, _ := c.cli().Connect()
 	cluster.Flags = flags
-	lines := narrow.Screen(report.WithPods(t.Context(), cluster, set, &report.Comparison{}).Lines(narrow, notWide))
+	lines := narrow.Screen(render.Of(cluster, evidence.WithPods(t.Context(), cluster, set, &evidence.Comparison{})).Lines(narrow, notWide))
 	if want := "    " + strings.ReplaceAll(command, "kubectl", "kubectl --context='prod'"); !slices.Contains(lines, want) {
 		t.Errorf("no line is %q:\n%s", want, strings.Join(lines, "\n"))
 	}

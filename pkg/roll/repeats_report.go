@@ -11,6 +11,7 @@ import (
 
 // Loop is a write of etcdroll that something undoes again and again.
 type Loop struct {
+	Kind   rollout.WriteKind
 	What   string
 	Advice advice.Advice
 }
@@ -24,6 +25,7 @@ func (o Observed) Loops() (loops []Loop) {
 		// The lock is back within a moment, so only its time tells whether the loop goes on.
 		goesOn := o.showsUndone(w.Aim) || w.Kind == rollout.WritesLock && w.IsRecent(o.Now)
 		if loop, isReported := o.describeLoop(w); isReported && goesOn && o.ownsRecord() {
+			loop.Kind = w.Kind
 			loops = append(loops, loop)
 		}
 	}
@@ -65,10 +67,11 @@ func (o *Observed) revisionLoop(w rollout.Repetition) Loop {
 	what := fmt.Sprintf("etcdroll has set status.currentRevision to %s %d times, and it returns to %s",
 		w.Value, w.Times, o.Set.CurrentRevision)
 	if o.Set.CurrentRevision != o.Set.UpdateRevision {
-		return Loop{what + ", from which a deleted pod is created",
+		return Loop{w.Kind, what + ", from which a deleted pod is created",
 			advice.Say("Stop the program that writes the status of the StatefulSet.").Run("To find it", showManagers)}
 	}
 	return Loop{
+		w.Kind,
 		what + ", so a deleted or evicted pod gets the new template. Kubernetes does this if the ControllerRevision " +
 			"is gone, or lacks a label of a new selector",
 		advice.Say("The rollout does not need that revision. To keep it usable, give it the labels of the selector.").

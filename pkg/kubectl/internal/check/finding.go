@@ -1,11 +1,8 @@
 package check
 
 import (
-	"cmp"
-	"strings"
-
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
 // Severity says how bad a finding is.
@@ -22,7 +19,7 @@ const (
 	Unknown Severity = "unknown" // never counts as ok
 )
 
-// Finding is one result of adopt or doctor, for example a problem and how to fix it.
+// Finding is one thing that is wrong, or was checked, and what to do about it. Its JSON is that of adopt and doctor.
 type Finding struct {
 	Severity Severity         `json:"severity"`
 	Check    string           `json:"check,omitempty"`  // of doctor
@@ -34,20 +31,33 @@ type Finding struct {
 	Commands []string `json:"commands,omitempty"`
 	// Unproven says that the commands may not be enough: they only wait or fetch, or something could not be checked.
 	Unproven bool `json:"unproven,omitempty"`
+
+	// Next is the command with which Remedy ends, and its purpose. Worded joins them.
+	Next advice.Advice `json:"-"`
+	// Key stays the same while the finding lasts, although its measurements change. An override names it.
+	Key string `json:"-"`
+	// Gate is "" unless a gate objects.
+	Gate snapshot.Gate `json:"-"`
+	// Final says that the cause lies in the StatefulSet and the stored state of its members. No other object of the
+	// deployment can clear it, so a tool that has passed only the StatefulSet can rely on it.
+	Final bool `json:"-"`
+	// Overridable says that an override can waive the finding once the template is applied.
+	Overridable bool `json:"-"`
+	// Override is the command that waives this finding and no other. overrideByPerson fails without the variable REASON.
+	Override         string `json:"-"`
+	overrideByPerson string
+}
+
+// Advising returns the finding with this advice.
+func (f Finding) Advising(a advice.Advice) Finding {
+	f.Remedy, f.Next = a.Text, a
+	return f
+}
+
+// Advice is the remedy with its command.
+func (f Finding) Advice() advice.Advice {
+	return advice.Say(f.Remedy).Run(f.Next.Purpose, f.Next.Command)
 }
 
 // NeedsPerson reports whether the finding prevents rollouts, and no command fixes it.
 func (f Finding) NeedsPerson() bool { return f.Severity == Stop && len(f.Commands) == 0 }
-
-// Lines returns the finding without its commands.
-func (f Finding) Lines(style terminal.Style) []string {
-	colours := map[Severity]terminal.Colour{Passed: terminal.Good, Stop: terminal.Bad, Unknown: terminal.Warning, Warn: terminal.Warning, Note: terminal.Faint}
-	label := cmp.Or(map[Severity]string{Stop: "problem", Warn: "warning"}[f.Severity], string(f.Severity))
-	const indent = "           "
-	lines := style.Wrap("  "+style.Paint(colours[f.Severity], label)+strings.Repeat(" ", len(indent)-len("  ")-len(label)), indent, terminal.OneLine(f.What))
-	if f.Remedy != "" {
-		// A remedy can hold a command or a piece of YAML. If only the terminal breaks the line, these can be pasted.
-		lines = append(lines, indent+"What to do: "+terminal.OneLine(f.Remedy))
-	}
-	return lines
-}

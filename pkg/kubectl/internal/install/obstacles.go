@@ -10,6 +10,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
@@ -77,10 +78,9 @@ func (v *FunctionView) Stopped(ctx context.Context, isOverdue bool) *check.Findi
 	default:
 		return nil
 	}
-	doctor := in.cluster.Flags.DoctorCommand(namespace)
 	return &check.Finding{
 		Severity: check.Stop, Code: CodeNotRunning, What: "etcdroll is not running, so it takes no step: " + why,
-		Remedy: "To see why, run: " + doctor, Commands: []string{doctor},
+		Next: advice.Say("").Run("To see why", "kubectl etcdroll doctor -n "+namespace),
 	}
 }
 

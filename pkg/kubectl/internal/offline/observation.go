@@ -16,7 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -87,7 +87,7 @@ var curedBySettings = []snapshot.Code{
 }
 
 // RestsOnGap reports whether the live gates may not have this finding, because they see what the files do not show.
-func (o Observation) RestsOnGap(f findings.Finding) bool {
+func (o Observation) RestsOnGap(f check.Finding) bool {
 	lacksConfigMap := o.gaps.has("ConfigMap")
 	if o.missingSettings != "" && slices.Contains(curedBySettings, f.Code) {
 		return true
@@ -113,7 +113,7 @@ func (o Observation) RestsOnGap(f findings.Finding) bool {
 	return false
 }
 
-func (o Observation) isOfUnreadableObject(f findings.Finding) bool {
+func (o Observation) isOfUnreadableObject(f check.Finding) bool {
 	for _, successor := range o.Successors {
 		for _, c := range successor.Conflicts {
 			if c.Code == f.Code && c.What == f.What && c.Unreadable {

@@ -5,29 +5,29 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
 // incidents are the problems of pods and the evictions that have not been told yet, the oldest first.
-type incidents []report.Happening
+type incidents []render.Happening
 
 func (h History) incidents() (all incidents) {
 	set := h.observed.Set
 	for _, p := range h.Problems {
-		all = append(all, report.Happening{At: p.From, Text: terminal.OneLine(problemText(set.PodName(p.Index), p))})
+		all = append(all, render.Happening{At: p.From, Text: terminal.OneLine(problemText(set.PodName(p.Index), p))})
 	}
 	for _, e := range h.Evictions {
-		all = append(all, report.Happening{At: e.At, Text: terminal.OneLine(evictionText(set.PodName(e.Index), e))})
+		all = append(all, render.Happening{At: e.At, Text: terminal.OneLine(evictionText(set.PodName(e.Index), e))})
 	}
 	slices.SortStableFunc(all, byTime)
 	return all
 }
 
-func byTime(a, b report.Happening) int { return a.At.Compare(b.At) }
+func byTime(a, b render.Happening) int { return a.At.Compare(b.At) }
 
 // takeBefore takes all if the time is zero, as is the end of a rollout that still runs.
-func (list *incidents) takeBefore(end time.Time) (taken []report.Happening) {
+func (list *incidents) takeBefore(end time.Time) (taken []render.Happening) {
 	for len(*list) > 0 && (end.IsZero() || (*list)[0].At.Before(end)) {
 		taken, *list = append(taken, (*list)[0]), (*list)[1:]
 	}
@@ -51,7 +51,7 @@ func evictionText(pod string, e rollout.AllowedEviction) string {
 		text += " from node " + e.Node
 	}
 	if e.WaitedSeconds > 0 {
-		text += " after a wait of " + report.ShortDuration(float64(e.WaitedSeconds))
+		text += " after a wait of " + terminal.ShortDuration(float64(e.WaitedSeconds))
 	} else {
 		text += " at once"
 	}

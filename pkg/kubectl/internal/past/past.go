@@ -9,8 +9,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/revisions"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -40,7 +40,7 @@ func Read(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet)
 		Namespace: set.Namespace, Name: set.Name, Rollouts: append([]rollout.Summary{}, record.History...),
 		Problems: record.Problems, Evictions: record.Evicted, observed: observed, flags: cluster.Flags,
 	}
-	if report.HasRollout(observed) {
+	if situation.HasRollout(observed) {
 		h.Rollouts = append(h.Rollouts, record.Summary())
 		if len(record.RecentRevisions) > 1 {
 			h.Targets = record.RecentRevisions

@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/stored"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
@@ -60,7 +60,7 @@ func (h History) entryLines(i int, untold *incidents, style terminal.Style) (lin
 	if n := slices.IndexFunc(r.Replaced, func(m rollout.ReplacedMember) bool { return m.At.After(r.Ended) }); n >= 0 && !r.Ended.IsZero() {
 		r.Replaced, later = r.Replaced[:n], r.Replaced[n:]
 	}
-	story := report.StoryOf(r, h.observed)
+	story := render.StoryOf(r, h.observed)
 	happenings := func() []string { return h.happeningLines(story, untold.takeBefore(r.Ended), style) }
 	restartedNothing := r.HasConverged() && !r.Restarted && len(r.Pods)+len(r.Unguarded)+len(r.Replaced) == 0
 	switch {
@@ -77,13 +77,13 @@ func (h History) entryLines(i int, untold *incidents, style terminal.Style) (lin
 		}
 		lines = slices.Concat(lines, happenings(), exceptionLines(r, style), []string{"    " + result(story)})
 	}
-	for _, happening := range report.StoryOf(rollout.Summary{Replaced: later}, h.observed).Happenings() {
+	for _, happening := range render.StoryOf(rollout.Summary{Replaced: later}, h.observed).Happenings() {
 		lines = append(lines, "  "+happening.Text+" at "+timestamp(happening.At))
 	}
 	return lines
 }
 
-func (h History) happeningLines(story report.Story, incidents []report.Happening, style terminal.Style) (lines []string) {
+func (h History) happeningLines(story render.Story, incidents []render.Happening, style terminal.Style) (lines []string) {
 	previous := story.Started
 	for _, happening := range slices.SortedStableFunc(slices.Values(append(story.Happenings(), incidents...)), byTime) {
 		text := happening.Text
@@ -124,7 +124,7 @@ func exceptionLines(r rollout.Summary, style terminal.Style) (lines []string) {
 }
 
 // result says how the rollout has ended, or that it has not.
-func result(s report.Story) string {
+func result(s render.Story) string {
 	switch {
 	case s.HasConverged():
 		return s.Result()
@@ -147,7 +147,7 @@ func elapsed(from, to time.Time) string {
 	if to.IsZero() || to.Before(from) {
 		return "?"
 	}
-	return report.ShortDuration(to.Sub(from).Seconds())
+	return terminal.ShortDuration(to.Sub(from).Seconds())
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

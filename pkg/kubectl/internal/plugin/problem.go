@@ -21,7 +21,9 @@ type Problem struct {
 	// Code is a word that the command explain knows.
 	Code string
 	// Evidence has one fact in each element, the root cause first.
-	Evidence  []string
+	Evidence []string
+	// Names has the keys of the findings that Evidence tells.
+	Names     []string
 	Witnesses []diagnosis.Witnesses
 	// Etcd is what its clients have now.
 	Etcd string

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"golang.org/x/term"
@@ -178,3 +179,15 @@ func (r *Redrawer) Draw(style Style, lines []string) {
 
 // OneLine makes text from outside safe for a terminal and for the rows of a table.
 func OneLine(text string) string { return safetext.OneLine(text, math.MaxInt) }
+
+// ShortDuration returns text such as 45s, 4m12s or 1h20m.
+func ShortDuration(seconds float64) string {
+	d := time.Duration(seconds * float64(time.Second)).Round(time.Second)
+	switch {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%ds", int(d.Seconds()))
+	case d < time.Hour:
+		return fmt.Sprintf("%dm%02ds", int(d.Minutes()), int(d.Seconds())%60)
+	}
+	return fmt.Sprintf("%dh%02dm", int(d.Hours()), int(d.Minutes())%60)
+}

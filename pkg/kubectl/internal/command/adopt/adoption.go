@@ -12,9 +12,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 )
 
 // adoption is the work on one StatefulSet in a cluster. It can take several attempts, and prints one report.
@@ -40,7 +41,7 @@ func (a *adoption) attempt(ctx context.Context) error {
 		return err
 	}
 	answer := newReport(facts)
-	answer.etcd = report.New(a.cluster.Flags, facts.set, facts.observed.Observed).Health.String()
+	answer.etcd = situation.HealthOf(facts.set, facts.observed.Observed).String()
 	notAdopted := notReadyError(answer)
 	if notAdopted == nil {
 		answer.Result, notAdopted = a.apply(ctx, facts.set, facts.change)
@@ -75,7 +76,7 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 	if err != nil {
 		return adoptFacts{}, err
 	}
-	nodes := report.CheckNodes(ctx, a.cluster, facts.observed.Observed)
+	nodes := evidence.CheckNodes(ctx, a.cluster, set)
 	rehearsal := facts.installation.RehearsalNotes(ctx, a.cluster, set, facts.observed.Settings)
 	facts.notes = slices.Concat(a.claimed, facts.notes, nodes, rehearsal, a.checkWebhook(ctx, facts), optionalParts(ctx, facts))
 	return facts, nil

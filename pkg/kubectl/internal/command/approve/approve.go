@@ -10,8 +10,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
@@ -40,32 +42,37 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 	if err != nil {
 		return err
 	}
-	s := report.Of(cluster, set)
-	record := s.Observed().Record
-	objection := objectionTo(s.UpdateRevision, record)
-	isHeldBesideAFault := record.AlsoWaits == rollout.ReasonLastMemberHeld && record.Target == s.UpdateRevision
+	s := render.Of(cluster, evidence.OfSet(cluster, set))
+	record, latest := s.Observed.Record, set.Status.UpdateRevision
+	objection := objectionTo(latest, record)
+	isHeldBesideAFault := record.AlsoWaits == rollout.ReasonLastMemberHeld && record.Target == latest
 	annotation, what := keys.AnnotationApproved, "the template"
 	switch {
 	case set.Status.ObservedGeneration != set.Generation:
-		return fmt.Errorf("the template of %s/%s has just changed. Check it, and run this command again", s.Namespace, name)
-	case revision != "" && revision != s.UpdateRevision:
-		return fmt.Errorf("--revision=%s: the present revision of %s/%s is %s", revision, s.Namespace, name, s.UpdateRevision)
+		return fmt.Errorf("the template of %s/%s has just changed. Check it, and run this command again", set.Namespace, name)
+	case revision != "" && revision != latest:
+		return fmt.Errorf("--revision=%s: the present revision of %s/%s is %s", revision, set.Namespace, name, latest)
 	case s.Reason == rollout.ReasonLastMemberHeld, isHeldBesideAFault:
 		annotation, what = keys.AnnotationLastMemberApproved, "the last member"
 	case s.Reason != rollout.ReasonNotApproved && objection != "":
 		return plugin.Problem{
-			What: s.Namespace + "/" + name + " waits for no approval", Evidence: []string{objection},
+			What: set.Namespace + "/" + name + " waits for no approval", Evidence: []string{objection},
 			Advice: []advice.Advice{advice.Say("").Run("For the way out", s.Command("status"))},
 		}.Fail(plugin.ExitError)
 	case s.Reason != rollout.ReasonNotApproved:
-		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", s.Namespace, name, s.Phase, s.Command("status"))
+		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", set.Namespace, name, s.Phase, s.Command("status"))
 	}
 	lines := []string{fmt.Sprintf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s",
-		what, s.Namespace, name, s.UpdateRevision, s.Command("wait"))}
+		what, set.Namespace, name, latest, s.Command("wait"))}
 	if objection != "" {
 		lines = append(lines, "warning: "+objection+". An approval does not override that. For what to do, run: "+s.Command("status"))
 	}
-	return s.GoOn(ctx, c, cluster, map[string]any{annotation: s.UpdateRevision}, lines...)
+	lines = append(lines, check.Lines(c.Style(), cluster.Flags, evidence.CheckClaims(ctx, cluster, set, true)...)...)
+	if err := cluster.Annotate(ctx, set, map[string]any{annotation: latest}); err != nil {
+		return err
+	}
+	c.PrintLines(lines)
+	return nil
 }
 
 // objectionTo is what etcdroll has found against the revision; "" if nothing.

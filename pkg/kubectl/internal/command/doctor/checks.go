@@ -16,9 +16,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 )
 
 // runChecks returns the result of each check, in the order in which a person solves
@@ -67,7 +67,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
 		record("Rehearsal", e.checkRehearsal(ctx, set), "")
 		// These three never count as unknown, because that would change the exit code for a user who may not list pods.
-		record("Nodes", report.CheckNodesOf(ctx, e.In(set.Namespace), set), "")
+		record("Nodes", evidence.CheckNodes(ctx, e.In(set.Namespace), set), "")
 		record("Claims", e.checkClaims(ctx, set), "")
 		record("Budgets", e.checkBudgets(ctx, set), "")
 	}

@@ -80,7 +80,7 @@ type doctorReport struct {
 func (r doctorReport) lines(style terminal.Style) []string {
 	lines := []string{fmt.Sprintf("checks for %s", style.Paint(terminal.Bold, "namespace "+r.Namespace))}
 	for _, c := range r.Checks {
-		lines = append(lines, c.Lines(style)...)
+		lines = append(lines, check.Lines(style, "", c)...)
 		for _, command := range c.Commands {
 			lines = append(lines, "             "+command) // never wrapped, so that it can be pasted
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored/ownership"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -132,7 +132,7 @@ func (e *examination) checkLoops() (list []check.Finding) {
 }
 
 func (e *examination) checkClaims(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
-	found := report.CheckClaimsOf(ctx, e.In(set.Namespace), set)
+	found := check.Worded(e.Flags, evidence.CheckClaims(ctx, e.In(set.Namespace), set, false)...)
 	for i := range found {
 		found[i].What = "in " + set.Namespace + "/" + set.Name + ", " + found[i].What
 	}

@@ -6,8 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 )
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -33,12 +34,12 @@ func pause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name str
 	if err != nil {
 		return err
 	}
-	s := report.Of(cluster, set)
-	if s.Paused {
+	s := render.Of(cluster, evidence.OfSet(cluster, set))
+	if s.Observed.Paused {
 		if _, err := cluster.ClaimFields(ctx, set); err != nil {
 			return err
 		}
-		c.Printf("%s/%s is paused already. To continue, run: %s", s.Namespace, name, s.Command("resume"))
+		c.Printf("%s/%s is paused already. To continue, run: %s", set.Namespace, name, s.Command("resume"))
 		return nil
 	}
 	if err := cluster.Annotate(ctx, set, map[string]any{keys.AnnotationPaused: "true"}); err != nil {
@@ -51,6 +52,6 @@ func pause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name str
 	case s.Converged:
 		next = "If you change the template, no rollout begins."
 	}
-	c.Printf("%s/%s is paused. %s\nTo continue, run: %s", s.Namespace, name, next, s.Command("resume"))
+	c.Printf("%s/%s is paused. %s\nTo continue, run: %s", set.Namespace, name, next, s.Command("resume"))
 	return nil
 }

@@ -2,14 +2,13 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -19,8 +18,6 @@ type answer struct {
 	problem plugin.Problem
 	// step is what etcdroll does, or waits for. It is "" if the problem says that already.
 	step string
-	// phase is the word that status shows.
-	phase string
 
 	// The problem includes this note, so it is not shown again.
 	toldNote string
@@ -28,22 +25,21 @@ type answer struct {
 
 // newAnswer prefers the problem that status shows. But status reports the function's last decision, and a plan makes
 // the next one, so it may know of a block that is not recorded yet.
-func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
-	a := answer{phase: s.PhaseWord()}
-	fact, offered := offer.Parts()
+func (p explained) newAnswer(report situation.Report, wide bool) (a answer) {
+	s, fact, offered := p.view, report.Fact, report.Advice()
 	isStopped := p.Next.Outcome == roll.Blocked.String() || p.Next.Outcome == roll.Halted.String()
 	takesStep := p.Next.Outcome == roll.Stepped.String()
-	known, staysHalted := s.ProblemFor(wide), p.Phase == rollout.PhaseHalted && !takesStep
-	isKnown := s.Cause != "" || staysHalted || p.Next.refused
+	known, staysHalted := s.Problem(wide), p.Phase == rollout.PhaseHalted && !takesStep
+	isKnown := s.Cause.Exists() || staysHalted || p.isRefused
 	switch {
-	case isKnown && known.What != "":
-		a.problem, a.toldNote = known, s.ResumeAdvice()
+	case isKnown && s.Kind.IsProblem():
+		a.problem, a.toldNote = known, s.Flags.Advice(s.ResumeAdvice())
 		a.problem.Etcd = ""
 		if isStopped || staysHalted {
 			return a
 		}
 		if p.Next.Reason == string(rollout.ReasonPaused) {
-			a.problem.Advice = append(a.problem.Advice, p.Next.advice)
+			a.problem.Advice = append(a.problem.Advice, p.advice)
 		}
 		// The message of a wait would repeat the cause.
 		if !takesStep {
@@ -55,42 +51,39 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	case isStopped:
 		a.problem = plugin.Problem{
 			What: "the rollout of " + p.Namespace + "/" + p.Name + " cannot continue", Code: p.Next.Reason, Flags: s.Flags,
-			Evidence: []string{fact}, Advice: []advice.Advice{offered, p.Next.advice},
+			Evidence: []string{fact}, Names: report.Names, Advice: []advice.Advice{offered, p.advice},
 		}
 		a.addFindings(p, offered, wide)
 		return a
 	default:
-		a.problem = plugin.Problem{Flags: s.Flags, Advice: []advice.Advice{p.Next.advice, offered}}
+		a.problem = plugin.Problem{Flags: s.Flags, Advice: []advice.Advice{p.advice, offered}}
 	}
 	fact = s.Flags.InMessage(fact)
 	a.step = fact
-	if isInTitle := p.Next.Reason == a.phase; !isInTitle {
+	if isInTitle := p.Next.Reason == s.PhaseWord(); !isInTitle {
 		a.step = p.Next.Reason + ": " + fact
 	}
 	return a
 }
 
 // addFindings gives each cause a line and its advice, in place of a message that has them all in one sentence.
-func (a *answer) addFindings(p Plan, offered advice.Advice, wide bool) {
-	list := lookup.Where(p.Findings, func(f findings.Finding) bool {
-		return !slices.ContainsFunc(p.Gates, func(g gateResult) bool { return g.follows && g.Name == string(f.Gate) })
-	})
+func (a *answer) addFindings(p explained, offered advice.Advice, wide bool) {
+	list := lookup.Where(p.findings, func(f finding) bool { return !slices.Contains(p.following, string(f.Gate)) })
 	byGates := p.Next.Reason == string(rollout.ReasonGatesFailed) && len(list) > 0
 	besideProblem := p.Problem != nil && p.Problem.Reason == p.Next.Reason && len(list) > 1
 	if !byGates && !besideProblem {
 		return
 	}
-	if first := lookup.Find(list, findings.Finding.IsAboutTemplate); first != nil {
+	if first := lookup.Find(list, check.Finding.IsAboutTemplate); first != nil {
 		a.problem.Code = first.Key
 	}
-	a.problem.Evidence, a.problem.Advice = nil, nil
-	a.problem = findings.AddTo(a.problem, list, wide)
+	a.problem.Evidence, a.problem.Names, a.problem.Advice = nil, nil, nil
+	a.problem = check.AddTo(a.problem, list, wide)
 	a.problem.Advice = append(a.problem.Advice, offered)
 }
 
 // hasTold says that the problem names each finding of this gate. The settings and credentials have the gate "".
-func (p Plan) hasTold(gate string) bool {
-	own := lookup.Where(p.Findings, func(f findings.Finding) bool { return string(f.Gate) == gate })
-	evidence := strings.Join(p.answer.problem.Evidence, "\n")
-	return len(own) > 0 && !slices.ContainsFunc(own, func(f findings.Finding) bool { return !strings.Contains(evidence, f.What) })
+func (p explained) hasTold(gate string) bool {
+	own := lookup.Where(p.findings, func(f finding) bool { return string(f.Gate) == gate })
+	return len(own) > 0 && !slices.ContainsFunc(own, func(f finding) bool { return !slices.Contains(p.answer.problem.Names, f.Key) })
 }

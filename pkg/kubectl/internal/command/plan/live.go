@@ -17,8 +17,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/reach"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/revisions"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -134,7 +134,7 @@ func judgeRunning(ctx context.Context, c *plugin.Cluster, change change) (propos
 			}
 		}
 	}
-	p.etcd = report.New(c.Flags, change.live, observed.Observed).Health.String()
+	p.etcd = situation.HealthOf(change.live, observed.Observed).String()
 	p.blameNoUnreachedMember(observed.Snapshot)
 	p.excuseOldHooks(ctx, change)
 	p.judgeServices(ctx, change, observed.PodObjects)

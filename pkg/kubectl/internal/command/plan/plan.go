@@ -19,12 +19,13 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/reach"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -41,11 +42,11 @@ type Plan struct {
 	CurrentRevision string `json:"currentRevision,omitempty"`
 	UpdateRevision  string `json:"updateRevision,omitempty"`
 
-	Health     report.Health `json:"health"`
-	Cause      string        `json:"cause,omitempty"`
-	Advice     string        `json:"advice,omitempty"`
-	LastResort string        `json:"lastResort,omitempty"`
-	NotRunning string        `json:"notRunning,omitempty"`
+	Health     situation.Health `json:"health"`
+	Cause      string           `json:"cause,omitempty"`
+	Advice     string           `json:"advice,omitempty"`
+	LastResort string           `json:"lastResort,omitempty"`
+	NotRunning string           `json:"notRunning,omitempty"`
 
 	Next     nextStep `json:"next"`
 	WaitsFor string   `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
@@ -62,14 +63,24 @@ type Plan struct {
 
 	GatesFor      string                      `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
 	Gates         []gateResult                `json:"gates"`
-	Findings      []findings.Finding          `json:"findings,omitempty"` // each cause of the gates that fail
+	Findings      []check.GateJSON            `json:"findings,omitempty"` // each cause of the gates that fail
 	Configuration []settings.ExplainedSetting `json:"configuration"`
 	Warnings      []string                    `json:"warnings,omitempty"`
 	Notes         []string                    `json:"notes,omitempty"`
+}
 
+// explained is a plan with what its text and its exit code need.
+type explained struct {
+	Plan
+	view     render.View
 	answer   answer
-	progress string
+	findings []finding
 
+	// advice is that of the next step. isRefused says that etcdroll only waits, for example for a retry, and has refused the template.
+	advice    advice.Advice
+	isRefused bool
+	// following names the gates that fail only because of the cause.
+	following []string
 	// unreached says why this command reaches no member; "" if it reaches one.
 	unreached string
 	// functionIsBlind says that the gates which this command has checked are not those of the function.
@@ -89,9 +100,6 @@ type nextStep struct {
 	Call      string `json:"call,omitempty"` // the leader move, or what is created or deleted, if the step needs it
 
 	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
-
-	advice  advice.Advice
-	refused bool // etcdroll only waits, for example for a retry, and has refused the template
 }
 
 type configProblem struct {
@@ -114,8 +122,6 @@ type gateResult struct {
 	Setting snapshot.Setting `json:"setting,omitzero"`
 	Remedy  string           `json:"remedy,omitempty"`
 	Command string           `json:"command,omitempty"`
-
-	follows bool // from the cause
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -189,17 +195,16 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 		reported := observed.Status
 		decision = roll.Decision{Outcome: roll.Blocked, Rule: "the function reaches no member", Reason: reported.Reason, Message: reported.Message, Pod: -1}
 	}
-	s := report.New(cluster.Flags, set, observed.Observed)
-	s.Diagnose(report.ReadEvidence(ctx, cluster, set, observed.PodObjects))
+	s := render.Of(cluster, situation.Of(set, observed.Observed, evidence.Read(ctx, cluster, set, observed.PodObjects)))
 	p := newPlan(observed, decision, s, c.Wide())
 	if stopped := view.Stopped(ctx, true); stopped != nil {
-		p.NotRunning = stopped.What + ". " + stopped.Remedy
+		p.NotRunning = stopped.What + ". " + cluster.Flags.Advice(stopped.Advice())
 	}
 	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
-		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.InMessage(s.Rejudge(observed.Status, observed.Record).Message))
+		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.InMessage(s.Rejudge(observed.Status, observed.Record).String()))
 	}
-	if err := c.Print(p, p.Lines(c.Style(), c.Wide())); err != nil {
+	if err := c.Print(p.Plan, p.Lines(c.Style(), c.Wide())); err != nil {
 		return err
 	}
 	switch reason := p.blockingReason(); {
@@ -219,28 +224,30 @@ func functionIsBlind(o roll.Observed) bool {
 }
 
 // restsOnSilence says that the next step is only what a function would decide that reaches no member either.
-func (p Plan) restsOnSilence() bool {
+func (p explained) restsOnSilence() bool {
 	ofSilence := []rollout.Reason{rollout.ReasonNoMemberAnswers, rollout.ReasonMemberUnreachable, rollout.ReasonNotHealthy, rollout.ReasonForming}
 	return p.unreached != "" && p.Phase != rollout.PhaseHalted && slices.Contains(ofSilence, rollout.Reason(p.Next.Reason))
 }
 
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
-func newPlan(observed *observe.Observation, decision roll.Decision, s report.Status, wide bool) Plan {
-	p := Plan{
-		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
-		progress: s.Progress(), WaitsFor: s.WaitsFor, Health: s.Health, Cause: s.Cause, Advice: s.Advice, LastResort: s.LastResort,
-		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []settings.ExplainedSetting{},
-	}
+func newPlan(observed *observe.Observation, decision roll.Decision, s render.View, wide bool) explained {
+	j := s.JSON()
+	p := explained{view: s, advice: adviceFor(observed.Observed, decision), Plan: Plan{
+		Namespace: j.Namespace, Name: j.Name, Phase: j.Phase, Updated: j.Updated, Replicas: j.Replicas, WaitsFor: j.WaitsFor,
+		Health: j.Health, Cause: j.Cause, Advice: j.Advice, LastResort: j.LastResort,
+		CurrentRevision: j.CurrentRevision, UpdateRevision: j.UpdateRevision, Next: newNextStep(observed, decision),
+		PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []settings.ExplainedSetting{},
+	}}
 	p.unreached, p.functionIsBlind = reach.WhyNone(observed.Snapshot), functionIsBlind(observed.Observed)
 	record := cmp.Or(decision.Write, &rollout.Write{Record: observed.Record}).Record
-	offer := s.Rejudge(rollout.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
-	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(offer.Message), s.Flags.Advice(p.Next.advice)
-	p.Next.refused = s.Refused && decision.Outcome == roll.Waiting
+	report := s.Rejudge(rollout.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
+	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(report.String()), s.Flags.Advice(p.advice)
+	p.isRefused = s.Rollout == situation.Refused && decision.Outcome == roll.Waiting
 	if !observed.Set.Managed {
-		p.answer = p.newAnswer(s, offer, wide)
+		p.answer = p.newAnswer(report, wide)
 		return p
 	}
-	prediction := report.Predict(observed.Observed)
+	prediction := situation.Predict(observed.Observed)
 	p.PodsToReplace, p.MovesToCome = podsAndMoves(observed.Set, prediction)
 	if prediction.Plan.Pod >= 0 {
 		p.GatesFor = observed.Set.PodName(prediction.Plan.Pod)
@@ -252,17 +259,19 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 	// that reason, so leave them out.
 	if p.Problem == nil || len(observed.Members) > 0 {
 		for _, f := range prediction.Verdict {
-			g := newGateResult(f, s.Flags)
+			p.Gates = append(p.Gates, newGateResult(f, s.Flags))
 			isCause := slices.ContainsFunc(prediction.Verdict.Causes(), func(c guard.Finding) bool { return c.Gate == f.Gate })
-			g.follows = f.Blocks() && (!isCause || s.Explains(observed.Observed, f, prediction.Plan))
-			p.Gates = append(p.Gates, g)
+			if f.Blocks() && (!isCause || s.Explains(f, prediction.Plan)) {
+				p.following = append(p.following, string(f.Gate))
+			}
 		}
-		p.Findings = findings.List(s.Flags, observed.Observed, prediction, observed.ConfigProblem)
+		p.findings = check.OfGates(observed.Observed, prediction, observed.ConfigProblem)
+		p.Findings = check.AsGateJSON(s.Flags, p.findings)
 	}
-	p.answer = p.newAnswer(s, offer, wide)
+	p.answer = p.newAnswer(report, wide)
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
-	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s, decision.Reason)
-	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked
+	p.Warnings, p.Notes = j.Warnings, planNotes(observed, s, decision.Reason)
+	p.Jobs, p.NotChecked = jobsToRun(observed), j.NotChecked
 	// The function's record comes first, because the user may be unable to read what the function can.
 	if len(p.NotChecked) == 0 && observed.Draft != nil {
 		p.NotChecked = observed.Draft.NotChecked
@@ -272,7 +281,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
-func planNotes(observed *observe.Observation, s report.Status, next rollout.Reason) []string {
+func planNotes(observed *observe.Observation, s render.View, next rollout.Reason) []string {
 	remarks, _ := observed.Remarks()
 	notes := slices.Concat(observed.Notes, remarks.Notes, scheduleNotes(observed))
 	for _, f := range check.Metadata(observed.Object) {
@@ -283,20 +292,24 @@ func planNotes(observed *observe.Observation, s report.Status, next rollout.Reas
 	}
 	switch {
 	case s.HaltID != "" && !s.CauseGone: // otherwise the remedy has the command
-		notes = append(notes, s.ResumeAdvice())
+		notes = append(notes, s.Flags.Advice(s.ResumeAdvice()))
 	case observed.Paused && s.HaltID == "" && next != rollout.ReasonPaused:
 		notes = append(notes, "the StatefulSet is paused. To continue, run: "+s.Command("resume"))
 	}
 	return notes
 }
 
+// adviceFor is empty unless a person can end the stop or the wait.
+func adviceFor(o roll.Observed, d roll.Decision) advice.Advice {
+	waitsForPerson := d.Reason == rollout.ReasonPaused || d.Reason == rollout.ReasonNotApproved
+	if d.Outcome == roll.Blocked || d.Outcome == roll.Halted || waitsForPerson || o.Halted() || situation.IsHeld(o) {
+		return d.Advice(o)
+	}
+	return advice.Advice{}
+}
+
 func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
 	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
-	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
-		decision.Reason == rollout.ReasonPaused || decision.Reason == rollout.ReasonNotApproved || observed.Halted() || report.IsHeld(observed.Observed)
-	if showRemedy {
-		n.advice = decision.Advice(observed.Observed)
-	}
 	if observed.Halted() && decision.Outcome == roll.Done && decision.Reason == observed.Status.Reason {
 		n.Message = cmp.Or(terminal.OneLine(observed.Status.Message), n.Message) // the cause; a note has the ID of the halt
 	}
@@ -341,7 +354,7 @@ func newGateResult(f guard.Finding, flags plugin.ClusterFlags) gateResult {
 }
 
 // blockingReason returns why the rollout cannot continue, or "" if it can. It repeats the code that was shown.
-func (p Plan) blockingReason() string {
+func (p explained) blockingReason() string {
 	switch {
 	case p.Problem != nil && p.Problem.Reason == p.Next.Reason:
 		return p.Problem.Reason
@@ -349,7 +362,7 @@ func (p Plan) blockingReason() string {
 		return cmp.Or(p.answer.problem.Code, p.Next.Reason)
 	case p.Problem != nil:
 		return p.Problem.Reason
-	case p.Next.refused:
+	case p.isRefused:
 		return cmp.Or(p.answer.problem.Code, "its template is refused")
 	}
 	return ""

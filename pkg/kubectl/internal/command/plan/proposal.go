@@ -18,7 +18,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/revisions"
@@ -27,19 +27,33 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// proposal is what would happen to one StatefulSet if the files were applied.
-type proposal struct {
+// proposalJSON is a proposal for programs.
+type proposalJSON struct {
 	Namespace     string             `json:"namespace"`
 	Name          string             `json:"name"`
 	Blocked       bool               `json:"blocked"`
-	Unguarded     bool               `json:"unguarded,omitempty"` // it lacks the label, before and after the apply
+	Unguarded     bool               `json:"unguarded,omitempty"`
 	Changes       []revisions.Change `json:"changes"`
-	PodsToReplace []string           `json:"podsToReplace"` // in this order
+	PodsToReplace []string           `json:"podsToReplace"`
 	LeaderMoves   *int               `json:"leaderMoves,omitempty"`
-	Findings      []finding          `json:"findings"`
-	Waived        []finding          `json:"waived,omitempty"`
+	Findings      []check.GateJSON   `json:"findings"`
+	Waived        []check.GateJSON   `json:"waived,omitempty"`
 	Notes         []string           `json:"notes,omitempty"`
-	Warnings      []string           `json:"warnings,omitempty"` // also among Notes, where older programs look for them
+	Warnings      []string           `json:"warnings,omitempty"`
+}
+
+// proposal is what would happen to one StatefulSet if the files were applied.
+type proposal struct {
+	Namespace, Name string
+	Blocked         bool
+	Unguarded       bool // it lacks the label, before and after the apply
+	Changes         []revisions.Change
+	PodsToReplace   []string // in this order
+	LeaderMoves     *int
+	Findings        []finding
+	Waived          []finding
+	Notes           []string
+	Warnings        []string // also among Notes
 
 	basis basis
 
@@ -71,12 +85,12 @@ const (
 )
 
 // finding is one cause because of which the files must not be applied.
-type finding = findings.Finding
+type finding = check.Finding
 
 func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
 	return proposal{
 		Namespace: set.Namespace, Name: set.Name, basis: basis,
-		Changes: []revisions.Change{}, PodsToReplace: []string{}, Findings: []finding{}, // not nil, because JSON would show null
+		Changes: []revisions.Change{}, PodsToReplace: []string{}, // not nil, because JSON would show null
 	}
 }
 
@@ -101,17 +115,22 @@ func (p *proposal) warnOfInput(text string) {
 // printProposals returns the error for the exit code if one of them has a finding.
 func printProposals(c *plugin.CLI, proposals []proposal) error {
 	var blocked []string
+	forPrograms := []proposalJSON{}
 	for i := range proposals {
 		p := &proposals[i]
 		// What the change introduces comes first, because the short output has only one cause.
-		sorted := findings.FinalFirst(p.Findings)
-		introduced := slices.DeleteFunc(append([]finding{}, sorted...), p.isOld)
+		sorted := check.FinalFirst(p.Findings)
+		introduced := slices.DeleteFunc(slices.Clone(sorted), p.isOld)
 		p.Findings = append(introduced, lookup.Where(sorted, p.isOld)...)
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
+		found, waived := check.AsGateJSON("", p.Findings), check.AsGateJSON("", p.Waived)
+		forPrograms = append(forPrograms, proposalJSON{
+			p.Namespace, p.Name, p.Blocked, p.Unguarded, p.Changes, p.PodsToReplace, p.LeaderMoves, found, waived, p.Notes, p.Warnings,
+		})
 	}
-	if err := c.Print(proposals, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
+	if err := c.Print(forPrograms, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
 		return err
 	}
 	switch {
@@ -265,7 +284,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	}
 	// An override needs the name of the revision, and an etcdroll that reads it.
 	canOverrideNow := observed.Set.UpdateRevision != unappliedRevision && p.basis == liveMembers && !p.Unguarded
-	for _, f := range findings.List(flags, observed.Observed, forecast, problemOf(observed)) {
+	for _, f := range check.Worded(flags, check.OfGates(observed.Observed, forecast, problemOf(observed))...) {
 		if !canOverrideNow {
 			f.Override = ""
 		}

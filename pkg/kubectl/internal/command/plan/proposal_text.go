@@ -9,7 +9,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/revisions"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
@@ -117,7 +116,7 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	case p.Unguarded && p.basis == liveMembers:
 		return lines
 	case p.basis == liveMembers:
-		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
+		return append(lines, plugin.Problem{LastResorts: check.Overrides(p.Findings, wide)}.WhatToDo(style)...)
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
 	keys := slices.Compact(lookup.Map(p.Findings, func(f finding) string { return f.Key }))

@@ -3,21 +3,19 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/findings"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Lines shows the next step and the gates that prevent it. If all is true, it shows every gate and every setting.
-func (p Plan) Lines(style terminal.Style, all bool) []string {
-	name := style.Paint(terminal.Bold, p.Namespace+"/"+p.Name)
-	phase := style.Paint(report.PhaseColours[p.Phase], cmp.Or(p.answer.phase, string(p.Phase)))
-	lines := []string{p.Health.Line(style), fmt.Sprintf("%s  %s  %s", name, phase, p.progress)}
+func (p explained) Lines(style terminal.Style, all bool) []string {
+	lines := []string{p.view.HealthLine(style), p.view.ShortTitle(style)}
 	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
 	// These texts can end with a command, which must stay in one line.
 	addWhole := func(label, text string) { lines = append(lines, "  "+label+": "+terminal.OneLine(text)) }
@@ -39,8 +37,8 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("not rehearsed", terminal.OneLine(strings.Join(p.NotChecked, "; ")))
 	}
 	lines = append(lines, p.gateLines(style, all)...)
-	untold := lookup.Where(p.Findings, func(f findings.Finding) bool { return !p.hasTold(string(f.Gate)) })
-	lines = append(lines, plugin.Problem{LastResorts: findings.Overrides(untold, all)}.WhatToDo(style)...)
+	untold := lookup.Where(p.findings, func(f finding) bool { return !p.hasTold(string(f.Gate)) })
+	lines = append(lines, plugin.Problem{LastResorts: check.Overrides(untold, all), Flags: p.view.Flags}.WhatToDo(style)...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}
@@ -58,7 +56,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	return lines
 }
 
-func (p Plan) answerLines(style terminal.Style) (lines []string) {
+func (p explained) answerLines(style terminal.Style) (lines []string) {
 	var step []string
 	switch {
 	case p.answer.step == "":
@@ -74,7 +72,7 @@ func (p Plan) answerLines(style terminal.Style) (lines []string) {
 }
 
 // gateLines shows how many gates pass, and a line for each that does not or has a note. If all is true, each gate gets a line.
-func (p Plan) gateLines(style terminal.Style, all bool) []string {
+func (p explained) gateLines(style terminal.Style, all bool) []string {
 	switch {
 	case len(p.Gates) == 0 && p.Problem != nil:
 		return []string{"  gates: not checked, because etcdroll asks no member until this is corrected"}
@@ -87,7 +85,7 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 	passed, folded := 0, 0
 	colours := map[string]terminal.Colour{"pass": terminal.Good, "fail": terminal.Bad, "overridden": terminal.Warning}
 	for _, g := range p.Gates {
-		if g.follows && !all {
+		if slices.Contains(p.following, g.Name) && !all {
 			folded++
 			continue
 		}
@@ -120,7 +118,7 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 	return append([]string{title}, lines...)
 }
 
-func (p Plan) configurationTable(style terminal.Style) []string {
+func (p explained) configurationTable(style terminal.Style) []string {
 	t := &terminal.Table{Indent: "    ", Columns: []terminal.Column{{Title: "KEY"}, {Title: "VALUE"}, {Title: "FROM"}, {Title: "MEANING"}}}
 	for _, s := range p.Configuration {
 		source := terminal.Cell{Text: string(s.Origin)}

@@ -14,10 +14,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/past"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 )
 
 // removeOptions has the flags of kubectl etcdroll remove.
@@ -129,7 +129,7 @@ func (o *removeOptions) targets(ctx context.Context, c *plugin.Cluster, names []
 // giveBack lets Kubernetes manage a StatefulSet without etcdroll, and prints the changes. It returns an error
 // if the StatefulSet must stay locked.
 func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name string) error {
-	live, err := report.NewLiveSet(ctx, c, name)
+	live, err := evidence.NewLiveSet(ctx, c, name)
 	if err != nil {
 		return err
 	}

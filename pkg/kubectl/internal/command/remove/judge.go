@@ -13,8 +13,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored/ownership"
 	"github.com/etcdroll/etcdroll/internal/stored/patch"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -31,7 +32,7 @@ type removeFacts struct {
 
 // newRemoveFacts finds the outdated pods and the first pod that is not Ready. If the StatefulSet were
 // unlocked now, Kubernetes would replace all outdated pods without the checks of etcdroll.
-func newRemoveFacts(live *report.LiveSet) removeFacts {
+func newRemoveFacts(live *evidence.LiveSet) removeFacts {
 	f := removeFacts{set: live.Set, observed: observe.Read(live.Set, live.Pod, live.Now()), flags: live.Cluster.Flags}
 	for i := range f.observed.Set.Replicas { // f.observed.Pods lacks the pods of a StatefulSet that is too large for etcdroll
 		name := f.observed.Set.PodName(i)
@@ -67,7 +68,7 @@ func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy advice.A
 	switch {
 	case !o.Set.StatusCurrent():
 		return "Kubernetes has not processed its latest change yet", advice.Say("").Run("In a few seconds", "kubectl etcdroll remove NAME")
-	case etcdrollWorks && report.IsHalted(o): // without etcdroll, nothing can resume the rollout
+	case etcdrollWorks && situation.IsHalted(o): // without etcdroll, nothing can resume the rollout
 		return fmt.Sprintf("its rollout is halted (%s)", o.Status.Reason),
 			advice.Say("Correct the template.").Run("To try the same template again", "kubectl etcdroll resume NAME")
 	case etcdrollWorks && f.isEvicting():
@@ -80,7 +81,7 @@ func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy advice.A
 	case f.notReady != "":
 		const wait = "kubectl -n NAMESPACE wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m"
 		return "pod " + f.notReady + " is missing or not Ready", advice.Say("").Run("To wait for it", fmt.Sprintf(wait, f.set.Name, o.Set.Replicas))
-	case etcdrollWorks && report.IsRolling(o) && !hasNothingToCheck:
+	case etcdrollWorks && situation.IsRolling(o) && !hasNothingToCheck:
 		return "etcdroll still checks the new pods", finishRollout
 	}
 	return "", advice.Advice{}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 )
 
 // retryIncomparable keeps a command that looks every second from making the members hash all the time.
@@ -16,7 +16,7 @@ const retryIncomparable = 10 * time.Second
 // comparison has the hashes from one look to the next. A hash stalls the writes of a member that the quorum now needs.
 // So the members are compared once before anything is destroyed, and once before the promotion.
 type comparison struct {
-	report.Comparison
+	evidence.Comparison
 	leader  snapshot.ID
 	learner snapshot.ID // that had caught up by then, or 0
 }

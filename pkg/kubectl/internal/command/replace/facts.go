@@ -17,8 +17,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/volumes"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -106,15 +107,15 @@ func (r *request) look(ctx context.Context, mayHash bool) (*facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	evidence := report.ReadEvidence(ctx, f.cluster, f.Object, f.PodObjects)
-	f.judge(&evidence)
+	read := evidence.Read(ctx, f.cluster, f.Object, f.PodObjects)
+	f.judge(&read)
 	if f.isOvertaken() && !f.awaitsAcceptance() {
 		return nil, errDone
 	}
 	if err := f.checkStatefulSet(); err != nil {
 		return nil, err
 	}
-	f.diagnose(ctx, &evidence, mayHash)
+	f.diagnose(ctx, &read, mayHash)
 	if f.awaitsAcceptance() && (!f.healthy || f.isOvertaken()) {
 		f.onlyAccepts, f.podJoins, f.old.Member = true, true, f.Record.Members[f.index]
 		return f, nil
@@ -126,10 +127,10 @@ func (r *request) look(ctx context.Context, mayHash bool) (*facts, error) {
 		f.podJoins = true
 		return f, nil
 	}
-	if err := evidence.NeedTemplates(); err != nil {
+	if _, err := read.AllTemplates(); err != nil { // the newcomer would know only the latest
 		return nil, err
 	}
-	next := evidence.NewcomerFor(f.joined, f.row, f.moves)
+	next := read.NewcomerFor(f.joined, f.row, f.moves)
 	if next.Obstacle != nil {
 		return nil, f.refuseFor(next.Obstacle)
 	}
@@ -143,11 +144,11 @@ func (r *request) look(ctx context.Context, mayHash bool) (*facts, error) {
 	return f, f.checkMove(ctx, next)
 }
 
-func (f *facts) diagnose(ctx context.Context, evidence *report.Evidence, mayHash bool) {
+func (f *facts) diagnose(ctx context.Context, read *situation.Evidence, mayHash bool) {
 	if mayHash && !f.compared.isValid(f) {
 		f.compared.renew(ctx, f)
 		f.Observation = f.AskMembersAgain(ctx) // hashing can take long, and the member list must be fresh
-		f.judge(evidence)
+		f.judge(read)
 	}
 	if f.hasNewMember() && f.cause != "" { // a new fault needs a new replacement
 		f.begun = false
@@ -193,7 +194,7 @@ func (f *facts) keepsItsCopy() bool {
 // checkStatefulSet finds others who could act on the members meanwhile. Whoever has adopted the StatefulSet of a
 // controller has decided that etcdroll may.
 func (f *facts) checkStatefulSet() error {
-	operator, unlocked := plugin.OperatorOf(f.Object), report.MissingLock(f.Set)
+	operator, unlocked := plugin.OperatorOf(f.Object), situation.MissingLock(f.Set)
 	onlyGainsVote := f.agreed != nil && f.hasNewMember() && f.row.Answers()
 	switch note, err := stored.ReplacementIn(f.Object.Annotations); {
 	case operator != "" && !f.Set.Managed:
@@ -209,13 +210,13 @@ func (f *facts) checkStatefulSet() error {
 	return nil
 }
 
-func (f *facts) judge(evidence *report.Evidence) {
-	f.compared.AddTo(evidence)
+func (f *facts) judge(read *situation.Evidence) {
+	f.compared.AddTo(read)
 	observed := f.Observed
 	if (f.healthy || f.old.Healthy) && f.Record.Jobs.NoNode { // the rehearsal has looked for a node beside the old volume
 		observed.Record.Jobs.NoNode, observed.Record.RehearsalSays = false, ""
 	}
-	f.joined = evidence.Join(f.Object, observed)
+	f.joined = read.Join(f.Object, observed)
 	f.row, f.rest = f.joined.Rows[f.index], f.joined.Replacing(f.index)
 	f.cause, _ = f.joined.Judge(f.row)
 }
@@ -285,7 +286,7 @@ func (f *facts) readyLearner() snapshot.ID {
 
 // readClaims finds the claims to delete. If the note does not fit them, the replacement begins anew, and so with the
 // removal of the member that is listed now.
-func (f *facts) readClaims(ctx context.Context, next report.Newcomer) (err error) {
+func (f *facts) readClaims(ctx context.Context, next situation.Newcomer) (err error) {
 	if f.claims, err = volumes.WithData(next.Member); err != nil {
 		return f.refuse(err.Error())
 	}

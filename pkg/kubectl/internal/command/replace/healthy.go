@@ -12,7 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/volumes"
 )
 
@@ -20,7 +20,7 @@ import (
 
 // checkMove asks for the health of all others only until the member is removed. From then on, the way back to a full
 // cluster leads forward.
-func (f *facts) checkMove(ctx context.Context, next report.Newcomer) error {
+func (f *facts) checkMove(ctx context.Context, next situation.Newcomer) error {
 	if f.oldIsListed() {
 		if obstacle := f.joined.AgainstMove(f.index); obstacle != nil {
 			return f.refuseFor(obstacle)

@@ -13,7 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
@@ -38,7 +38,7 @@ var (
 func (f *facts) refuse(why string, advised ...advice.Advice) refusal {
 	p := plugin.Problem{
 		What: "the member of " + f.subject() + " is not replaced", Evidence: []string{why},
-		Etcd: report.EtcdState(f.Observed), Flags: f.cluster.Flags,
+		Etcd: situation.HealthOf(f.Object, f.Observed).String(), Flags: f.cluster.Flags,
 	}
 	for _, a := range advised {
 		p.Advice = append(p.Advice, a.For(advice.Subject{Set: f.Set}))

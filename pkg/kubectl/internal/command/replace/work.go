@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
 )
 
 const (
@@ -111,8 +111,8 @@ func (o options) sayWhatIsLeft(ctx context.Context, r *request) {
 	})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyUpWithin)
 	defer cancel()
-	evidence := report.ReadEvidence(ctx, r.cluster, latest.Object, latest.PodObjects)
-	left := evidence.AfterReplacement(evidence.Join(latest.Object, latest.Observed), r.agreed.joined.Rollout.Base)
+	read := evidence.Read(ctx, r.cluster, latest.Object, latest.PodObjects)
+	left := read.AfterReplacement(read.Join(latest.Object, latest.Observed), r.agreed.joined.Rollout.Base)
 	if err != nil {
 		left = append([]advice.Advice{advice.Say("Wait until its pod is Ready.").Run("If that lasts", "kubectl describe pod POD")}, left...)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/volumes"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -100,7 +100,7 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		switch current, err := pods.Get(ctx, name, metav1.GetOptions{}); {
 		case apierrors.IsNotFound(err):
-			say(report.WhyNotReady("pod", snapshot.Pod{}))
+			say(situation.WhyNotReady("pod", snapshot.Pod{}))
 		case plugin.IsPermanent(err):
 			return false, plugin.WithRemedy("get pod "+name, err)
 		case err != nil:
@@ -109,7 +109,7 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 			say("restarted")
 			return true, nil
 		default:
-			say(report.WhyNotReady("pod", observe.Pod(current, set.UID)))
+			say(situation.WhyNotReady("pod", observe.Pod(current, set.UID)))
 		}
 		return false, nil
 	})

@@ -8,11 +8,15 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -68,8 +72,8 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	if err != nil {
 		return err
 	}
-	s := report.Of(cluster, set)
-	doubt := s.Observed().DoubtID()
+	s := render.Of(cluster, evidence.OfSet(cluster, set))
+	doubt := s.Observed.DoubtID()
 	changes, lines, err := resumeChanges(s, asked)
 	if doubt != "" && (asked.haltID == doubt || err != nil && asked == request{}) {
 		return forgetDoubt(ctx, c, cluster, set, doubt)
@@ -79,18 +83,28 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	}
 	if token, _ := changes[keys.AnnotationResume].(string); doubt != "" && !asked.now {
 		// The end of a halt or of a mismatch ends the doubt too. A retry takes any value.
-		if token == "" || token != s.HaltID && token != s.Observed().MismatchToken() {
+		if token == "" || token != s.HaltID && token != s.Observed.MismatchToken() {
 			changes[keys.AnnotationResume] = doubt
 		}
 		lines = append(lines, forgetsDoubt(set))
 	}
 	next := predictNext(ctx, cluster, name, changes) // before the write, because etcdroll reacts to it at once
-	return s.GoOn(ctx, c, cluster, changes, append(lines, "next: "+terminal.OneLine(next))...)
+	return goOn(ctx, c, cluster, set, changes, append(lines, "next: "+terminal.OneLine(next))...)
+}
+
+// goOn writes the annotations. It then prints the lines, and names each pod that stays because of its claim.
+func goOn(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set *appsv1.StatefulSet, changes map[string]any, lines ...string) error {
+	lines = append(lines, check.Lines(c.Style(), cluster.Flags, evidence.CheckClaims(ctx, cluster, set, true)...)...)
+	if err := cluster.Annotate(ctx, set, changes); err != nil {
+		return err
+	}
+	c.PrintLines(lines)
+	return nil
 }
 
 // resumeChanges returns the annotations to change, and what to print about them.
-func resumeChanges(s report.Status, asked request) (changes map[string]any, lines []string, err error) {
-	name, o, haltID := s.Namespace+"/"+s.Name, s.Observed(), asked.haltID
+func resumeChanges(s render.View, asked request) (changes map[string]any, lines []string, err error) {
+	name, o, haltID := s.Name(), s.Observed, asked.haltID
 	changes = map[string]any{}
 	if id := o.DoubtID(); haltID != "" && s.HaltID == "" && id != "" {
 		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted, and what holds its drain has the id %s. Read the drain's latest refusal", haltID, name, id)
@@ -108,7 +122,7 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 			lines = append(lines, "The template has not changed since the pod did not start. If the template is the cause, correct it.")
 		}
 	}
-	if s.Paused {
+	if s.Observed.Paused {
 		changes[keys.AnnotationPaused] = nil // removes the annotation
 		lines = append(lines, name+" is no longer paused")
 	}
@@ -116,8 +130,8 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 	case asked.now && !o.Set.StatusCurrent():
 		return nil, nil, fmt.Errorf("--now: the template of %s has just changed. Check it, and run this command again", name)
 	case asked.now && !s.Converged:
-		changes[keys.AnnotationWindowWaived] = s.UpdateRevision
-		lines = append(lines, fmt.Sprintf("%s waits for no window with revision %s. The next template will wait again", name, s.UpdateRevision))
+		changes[keys.AnnotationWindowWaived] = o.Set.UpdateRevision
+		lines = append(lines, fmt.Sprintf("%s waits for no window with revision %s. The next template will wait again", name, o.Set.UpdateRevision))
 	case len(changes) > 0:
 	case asked.now:
 		return nil, nil, fmt.Errorf("--now: all pods of %s run the latest template, so nothing waits for a window. Apply the new template first", name)
@@ -137,15 +151,15 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 }
 
 // mayTryAgain says that a resume may end the wait or the block, because etcdroll reads the settings or runs a Job again.
-func mayTryAgain(s report.Status) bool {
+func mayTryAgain(s render.View) bool {
 	reasons := []rollout.Reason{rollout.ReasonWaitingForWindow, rollout.ReasonLastMemberHeld, rollout.ReasonRehearsalFailed, rollout.ReasonHookFailed}
-	return slices.Contains(reasons, s.Reason) || s.Observed().Record.BlockedWhile != ""
+	return slices.Contains(reasons, s.Reason) || s.Observed.Record.BlockedWhile != ""
 }
 
-func nothingToResume(s report.Status) error {
-	name := s.Namespace + "/" + s.Name
+func nothingToResume(s render.View) error {
+	name := s.Name()
 	if s.Reason == rollout.ReasonNotApproved {
-		return fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
+		return fmt.Errorf("%s waits for the approval of its template. %s", name, s.Flags.Advice(s.Remedy))
 	}
 	return fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s",
 		name, s.Phase, s.Command("status"))
@@ -170,7 +184,7 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 	isClosed := !o.Schedule.Opens.IsZero() && !o.SkipsWindows()
 	membersUnknown := len(o.Members) == 0 // for example because of a mistake in config.yaml
 	switch {
-	case report.IsConverged(o):
+	case situation.IsConverged(o):
 		return "nothing, because all pods run the latest template. If you change the template, a rollout begins"
 	case len(prediction.Order) == 0:
 		return "etcdroll waits until all members are healthy. All pods run the latest template already"

@@ -10,8 +10,10 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
 )
 
 // statusOptions are the argument and the flags of kubectl etcdroll status.
@@ -75,23 +77,24 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 	if err != nil {
 		return err
 	}
-	sets := make([]report.Status, len(list.Items))
+	sets := make([]render.View, len(list.Items))
 	// After Ctrl-C the requests fail at once, but each row must still be filled.
 	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), 16, len(sets), func(i int) {
 		set := &list.Items[i]
-		sets[i] = report.Of(c, set)
-		if len(sets) <= askAllUpTo || !sets[i].Converged || sets[i].IsDegraded() {
-			sets[i].LookCloser(ctx, c.In(set.Namespace))
+		s := evidence.OfSet(c, set)
+		if len(sets) <= askAllUpTo || !s.Converged || s.IsDegraded() {
+			s = evidence.ForList(ctx, c.In(set.Namespace), set)
 		}
+		sets[i] = render.Of(c, s)
 	})
 	if o.Structured() {
-		return o.Encode(map[string]any{"items": sets})
+		return o.Encode(map[string]any{"items": append([]render.Status{}, lookup.Map(sets, render.View.JSON)...)})
 	}
 	if len(sets) == 0 {
 		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(c.Namespace), c.Flags.Command("kubectl etcdroll adopt NAME -n NAMESPACE"))
 		return nil
 	}
-	o.PrintLines(report.Table(sets, o.Style(), o.allNamespaces, o.Wide()))
+	o.PrintLines(render.Table(sets, o.Style(), o.allNamespaces, o.Wide()))
 	return nil
 }
 
@@ -99,9 +102,10 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 const askAllUpTo = 50
 
 func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
-	s, err := report.InFull(ctx, c, o.name)
+	s, err := evidence.InFull(ctx, c, o.name)
 	if err != nil {
 		return err
 	}
-	return o.Print(s, s.Lines(o.Style(), o.Wide()))
+	view := render.Of(c, s)
+	return o.Print(view.JSON(), view.Lines(o.Style(), o.Wide()))
 }

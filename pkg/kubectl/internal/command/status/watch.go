@@ -9,21 +9,24 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
 // watchOne shows the StatefulSet again after each change of it, its pods or its members.
 func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 	printer := o.changePrinter()
-	return report.Watch(ctx, c, o.name, func(current report.Status) {
+	return evidence.Watch(ctx, c, o.name, func(s situation.Situation) {
+		current := render.Of(c, s)
 		journal := printer.journalOf(current)
 		lines := journal.Believe(current).Lines(o.Style(), o.Wide())
 		if printer.redraws() {
 			lines = append(lines, journal.Latest(current)...)
 		}
-		printer.print([]report.Status{current}, lines)
+		printer.print([]render.View{current}, lines)
 	})
 }
 
@@ -32,7 +35,7 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 	watch := plugin.WatchSets(ctx, c, metav1.ListOptions{LabelSelector: keys.ManagedSelector})
 	printer := o.changePrinter()
-	redraw := time.Tick(report.RedrawEvery)
+	redraw := time.Tick(evidence.RedrawEvery)
 	for {
 		select {
 		case <-ctx.Done():
@@ -48,13 +51,13 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 		if !listed {
 			continue
 		}
-		list := lookup.Map(sets, func(set *appsv1.StatefulSet) report.Status { return report.Of(c, set) })
+		list := lookup.Map(sets, func(set *appsv1.StatefulSet) render.View { return render.Of(c, evidence.OfSet(c, set)) })
 		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(c.Namespace)}
 		if len(list) > 0 {
-			lines = report.Table(list, o.Style(), o.allNamespaces, o.Wide())
+			lines = render.Table(list, o.Style(), o.allNamespaces, o.Wide())
 		}
 		if watchErr != nil {
-			lines = append(lines, report.WatchNote(watchErr))
+			lines = append(lines, evidence.WatchNote(watchErr))
 		}
 		printer.print(list, lines)
 	}
@@ -64,17 +67,17 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 type changePrinter struct {
 	statusOptions
 	terminal.Redrawer
-	journals map[string]*report.Journal
+	journals map[string]*render.Journal
 }
 
 func (o statusOptions) changePrinter() *changePrinter {
-	return &changePrinter{o, terminal.Redrawer{Out: o.Out}, map[string]*report.Journal{}}
+	return &changePrinter{o, terminal.Redrawer{Out: o.Out}, map[string]*render.Journal{}}
 }
 
-func (p *changePrinter) journalOf(set report.Status) *report.Journal {
-	name := set.Namespace + "/" + set.Name
+func (p *changePrinter) journalOf(set render.View) *render.Journal {
+	name := set.Name()
 	if p.journals[name] == nil {
-		p.journals[name] = &report.Journal{}
+		p.journals[name] = &render.Journal{}
 	}
 	return p.journals[name]
 }
@@ -82,7 +85,7 @@ func (p *changePrinter) journalOf(set report.Status) *report.Journal {
 func (p *changePrinter) redraws() bool { return p.Style().Terminal && !p.Structured() }
 
 // print redraws the lines on a terminal. To a file or a pipe, it only writes what has changed in the sets.
-func (p *changePrinter) print(sets []report.Status, lines []string) {
+func (p *changePrinter) print(sets []render.View, lines []string) {
 	if p.redraws() {
 		p.Draw(p.Style(), lines)
 		return
@@ -91,10 +94,10 @@ func (p *changePrinter) print(sets []report.Status, lines []string) {
 		switch journal := p.journalOf(set); {
 		case !p.Structured():
 			for _, line := range journal.News(set) {
-				p.Printf("%s %s/%s: %s", line.At.UTC().Format(time.RFC3339), set.Namespace, set.Name, line.Text)
+				p.Printf("%s %s: %s", line.At.UTC().Format(time.RFC3339), set.Name(), line.Text)
 			}
 		case journal.HasChanged(set):
-			_ = p.Encode(set)
+			_ = p.Encode(set.JSON())
 		}
 	}
 }

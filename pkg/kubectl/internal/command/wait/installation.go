@@ -5,8 +5,9 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 )
 
 // longestPause is the most time between two checks. A pipeline may wait for days, for example for a window.
@@ -20,14 +21,14 @@ type installationCheck struct {
 	found    *check.Finding
 }
 
-// follow adds to the status what the latest check has found.
-func (i *installationCheck) follow(ctx context.Context, c *plugin.Cluster, s *report.Status) {
-	switch {
-	case i.due.IsZero(), s.Sequence != i.sequence, s.Converged:
-		*i = installationCheck{sequence: s.Sequence, pause: report.RecheckEvery, due: time.Now().Add(report.RecheckEvery)}
+// latest returns what the latest check has found, and first makes one if that is due.
+func (i *installationCheck) latest(ctx context.Context, c *plugin.Cluster, s situation.Situation) *check.Finding {
+	switch sequence := s.Observed.Record.Seq; {
+	case i.due.IsZero(), sequence != i.sequence, s.Converged:
+		*i = installationCheck{sequence: sequence, pause: evidence.RecheckEvery, due: time.Now().Add(evidence.RecheckEvery)}
 	case !time.Now().Before(i.due):
-		i.found = s.FindObstacle(ctx, c)
+		i.found = evidence.FindObstacle(ctx, c, s)
 		i.due, i.pause = time.Now().Add(i.pause), min(2*i.pause, longestPause)
 	}
-	s.AddObstacle(i.found)
+	return i.found
 }

@@ -12,8 +12,10 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/report"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 )
 
@@ -40,11 +42,11 @@ type waiter struct {
 
 	installation installationCheck
 
-	compared report.Comparison
-	narrator report.Narrator
+	compared evidence.Comparison
+	narrator render.Narrator
 	hasTitle bool
-	latest   *report.Status // for the message after a timeout
-	remarked []string       // the lines of the warnings and notes that were printed, without their measurements
+	latest   *render.View // for the message after a timeout
+	remarked []string     // the keys of the warnings and notes that were printed
 
 	// revision is the template that the command waits for. toldSkip says that its skipped rehearsal has had its line.
 	revision string
@@ -150,23 +152,22 @@ func (w *waiter) run(ctx context.Context) error {
 // check reports whether the wait is over, and returns its result. A halt does not end the wait
 // if the user has already resumed the rollout, and etcdroll has not reacted yet, or if etcdroll is about to resume it.
 func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool, result error) {
-	s := report.WithPods(ctx, w.cluster, set, &w.compared)
+	s := render.Of(w.cluster, evidence.WithPods(ctx, w.cluster, set, &w.compared))
 	if ctx.Err() != nil { // s may lack the member that is down
 		w.latest = cmp.Or(w.latest, &s)
 		return true, w.timeOver(ctx)
 	}
-	w.installation.follow(ctx, w.cluster, &s)
+	s.Situation = s.Beside(w.installation.latest(ctx, w.cluster, s.Situation))
 	w.latest = &s
-	w.followTemplate(s.Observed().Set)
+	w.followTemplate(s.Observed.Set)
 	w.tell(w.narrator.Past(s))
-	w.remark(s.Remarks()...)
+	w.passOnRemarks(s)
 	w.warnOfSkip(s)
-	isResumed := s.Observed().ResumedByAnnotation()
 	switch {
-	case s.Converged && !s.IsDegraded():
+	case s.Rollout == situation.Converged:
 		w.printConverged(s)
-	case s.Refused, s.JobNeedsPerson(), s.Phase == rollout.PhaseHalted && !isResumed && !s.AutoResumes:
-		return true, s.Problem().Fail(plugin.ExitStop)
+	case s.NeedsPerson():
+		return true, s.Problem(false).Fail(plugin.ExitStop)
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
 	case w.timeout == 0:
@@ -190,8 +191,8 @@ func (w *waiter) timeOver(ctx context.Context) error {
 // timedOut does not ask for patience before it knows that etcdroll is there to reward it.
 func (w *waiter) timedOut(ctx context.Context) error {
 	if w.installation.found == nil {
-		w.latest.AddObstacle(w.latest.FindObstacle(ctx, w.cluster))
-		w.remark(w.latest.Remarks()...)
+		w.latest.Situation = w.latest.Beside(evidence.FindObstacle(ctx, w.cluster, w.latest.Situation))
+		w.passOnRemarks(*w.latest)
 	}
 	return w.unfinished(w.notInTime())
 }
@@ -212,9 +213,8 @@ func (w *waiter) notInTime() string {
 
 // unfinished says whether the rollout needs a person, or only more time.
 func (w *waiter) unfinished(what string) error {
-	s := w.latest.Calm()
-	p := s.Problem()
-	again := s.Command("wait")
+	s := render.Of(w.cluster, w.latest.Calm())
+	p, phase, again := s.Problem(false), s.PhaseWord(), s.Command("wait")
 	if w.goal == forAccepted {
 		again += " --for=accepted"
 	}
@@ -223,10 +223,10 @@ func (w *waiter) unfinished(what string) error {
 		advice.Say("").Run("If nothing has happened for minutes", s.Command("plan")),
 	}
 	switch {
-	case s.IsOutdated() && s.Cause == "" && p.What != "":
-		s.Phase = rollout.PhasePending
+	case s.IsOutdated() && !s.Cause.Exists() && s.Kind.IsProblem():
+		phase = string(rollout.PhasePending)
 		p = plugin.Problem{Evidence: []string{"etcdroll has not reported on the latest change yet"}, Etcd: p.Etcd, Advice: patience}
-	case p.What != "":
+	case s.Kind.IsProblem():
 	case s.Doubt != "":
 		p.Evidence = []string{"the template had passed, but this command now finds " + terminal.OneLine(s.Doubt)}
 		p.Advice = []advice.Advice{advice.Say("").Run("For the remedy", s.Command("plan"))}
@@ -237,7 +237,7 @@ func (w *waiter) unfinished(what string) error {
 	case s.Reason == "":
 		p.Advice = append(p.Advice, advice.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
 	}
-	p.What = fmt.Sprintf("%s: %s, %s", what, s.PhaseWord(), s.Progress())
+	p.What = fmt.Sprintf("%s: %s, %s", what, phase, s.Progress())
 	// Among other StatefulSets, the latest lines of this one may be far above.
 	if !w.quiet && !w.amongOthers {
 		p = w.narrator.Untold(p)

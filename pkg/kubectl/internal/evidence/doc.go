@@ -1,0 +1,2 @@
+// Package evidence reads what only the plugin may read about a StatefulSet, and hands it to package situation.
+package evidence

@@ -1,0 +1,112 @@
+package situation
+
+import (
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/reach"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Members is how the pods and their members are now. The annotations do not show that, because Converged only says
+// that all members were healthy when the rollout ended.
+type Members struct {
+	Health Health
+	// Healthy says that all pods are Ready, all members have answered with a leader, and etcd has no alarm.
+	Healthy bool
+	// Down has each member that is down, and why.
+	Down []string
+	Counts
+}
+
+// Counts are of pods. UpdatedNotReady is a part of Updated, and is 0 unless the pods were read.
+type Counts struct{ Ready, Updated, UpdatedNotReady int }
+
+// countPods prefers the pods, because the counters in the status of the StatefulSet are updated late and include pods
+// that are terminating.
+func countPods(set *appsv1.StatefulSet, o roll.Observed) (c Counts) {
+	if len(o.Pods) == 0 {
+		return Counts{Ready: int(set.Status.ReadyReplicas), Updated: int(set.Status.UpdatedReplicas)}
+	}
+	for i := range o.Set.Replicas {
+		p := o.Pod(i)
+		if p.Usable() {
+			c.Ready++
+		}
+		if !p.Missing() && !o.OutdatedAt(i) {
+			c.Updated++
+			if !p.Usable() {
+				c.UpdatedNotReady++
+			}
+		}
+	}
+	return c
+}
+
+func (s *Situation) addMembers() {
+	o := s.Observed
+	s.Counts, s.Health = countPods(s.Set, o), HealthOf(s.Set, o)
+	if !s.runsEtcd() || o.Set.Deleting {
+		return
+	}
+	if len(o.Pods) == 0 { // only the counter of the StatefulSet is known
+		if s.Ready < o.Set.Replicas {
+			s.Down = []string{fmt.Sprintf("only %d of %d pods are Ready", s.Ready, o.Set.Replicas)}
+		}
+		return
+	}
+	for i := range o.Set.PodCount() {
+		if why := diagnosis.WhyDown(o.Snapshot, i); why != "" {
+			s.Down = append(s.Down, terminal.OneLine(o.Set.PodName(i)+" "+why))
+		}
+	}
+	if s.Converged && o.OutOfSpace() { // the function does not look at a converged StatefulSet
+		s.Remedy = spaceAdvice(o)
+		s.Remedy.Text = "etcd has the alarm NOSPACE, and refuses writes. " + s.Remedy.Text
+	}
+	if why := reach.WhyNone(o.Snapshot); why != "" {
+		s.addNote(advice.Say(terminal.OneLine(why)))
+	}
+	s.Healthy = anyAnswers(o) && len(s.Down) == 0 && len(o.Alarms) == 0
+}
+
+func spaceAdvice(observed roll.Observed) advice.Advice {
+	if room := guard.JudgeGate(guard.DatabaseBelowQuota, observed.Snapshot, snapshot.HealthOnly); !room.Passed {
+		return room.Advice
+	}
+	disarm := observed.Advice(rollout.ReasonOutOfSpace)
+	disarm.Text = "Every database has room again."
+	return disarm
+}
+
+func anyAnswers(observed roll.Observed) bool { return diagnosis.AnyAnswers(observed.Snapshot) }
+
+// IsDegraded reports whether the rollout has finished, and a member is down all the same.
+func (s Situation) IsDegraded() bool { return s.Converged && len(s.Down) > 0 }
+
+// OnlyRestarts says that one member is down for an ordinary restart, and that nothing else is wrong.
+func (s Situation) OnlyRestarts() bool {
+	return s.Restarting != "" && len(s.Down) == 1 && !s.Cause.Exists()
+}
+
+// podInRestart is "" unless a pod is down for a restart that is within its time.
+func podInRestart(c diagnosis.Cluster) string {
+	restarts := func(r diagnosis.Row) bool {
+		return diagnosis.WhyDown(c.Snapshot, r.Index) != "" && c.IsRestarting(r.Index)
+	}
+	return lookup.First(c.Rows, restarts).Name
+}
+
+// podsAreBack says that the function still reports a pod that is Ready by now. It writes again after the cool-down.
+func (s Situation) podsAreBack() bool {
+	return s.Reason == rollout.ReasonForming && s.Healthy && slices.Contains(s.Observed.Record.BlockedBy, string(guard.PodsReady))
+}
