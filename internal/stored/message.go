@@ -15,7 +15,7 @@ import (
 // commandOfFunction matches only the kinds of command that the function writes, without any syntax of the shell. A message
 // also quotes pods and Jobs, whose words must not become advice.
 var commandOfFunction = regexp.MustCompile(`^(.*); ([^;]*run): (kubectl (?:` +
-	`etcdroll (?:resume|approve|pause|status|disarm|plan) [a-z0-9.-]+ -n [a-z0-9-]+|` +
+	`etcdroll (?:(?:resume|approve|pause|status|disarm|plan) [a-z0-9.-]+|doctor) -n [a-z0-9-]+(?: --halt-id=[a-z0-9-]+)?|` +
 	`-n [a-z0-9-]+ (?:logs job/|describe statefulset )[a-z0-9.-]+|` +
 	`-n [a-z0-9-]+ annotate (?:secret|cronjob) [a-z0-9.-]+ --overwrite etcdroll\.dev/statefulset=[a-z0-9.,-]+` +
 	`(?: --field-manager=[a-z-]+)?))$`)

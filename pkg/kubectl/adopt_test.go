@@ -229,6 +229,8 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 	user := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "user"}, Data: map[string][]byte{"password": []byte("x")}}
 	withoutTrigger := testInstallation("etcdroll", "db")
 	withoutTrigger[triggerDeployment].(*appsv1.Deployment).Status.AvailableReplicas = 0
+	byHelm := installationIn("db")
+	byHelm[triggerBinding].(*rbacv1.RoleBinding).Annotations = map[string]string{"meta.helm.sh/release-name": "etcdroll"}
 	onePodMissing := withPods(unmanagedStatefulSet(changeTemplate), oldRevision)[:3]
 	allowsNothing := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "strict"},
 		Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "etcd"}}}}
@@ -244,6 +246,8 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 		{"one member and a configuration", clusterWithOneMember(unmanagedStatefulSet(usesConfigMap), configMap("cooldownSeconds: 10")), nil},
 		{"a Secret that only the configuration names", clusterWithEtcdroll(unmanagedStatefulSet(), configMap("auth: {secretName: user}"), user), []string{"--config=tuned"}},
 		{"a Secret that only the file names", clusterWithEtcdroll(unmanagedStatefulSet(), user), []string{"--config-file=testdata/user.yaml"}},
+		{"a Secret, and Helm has installed etcdroll", newTestCluster(slices.Concat(withPods(unmanagedStatefulSet(), oldRevision), byHelm, []runtime.Object{user})...),
+			[]string{"--config-file=testdata/user.yaml"}},
 		{"more than one pod at a time", clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = &twoPods })), nil},
 		{"pods are replaced by deleting them", clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
 			s.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}

@@ -177,3 +177,16 @@ func TestPlanWarnsOfAProtectionOrAVolumeThatTheFilesLose(t *testing.T) {
 	two := budget("etcd", "minAvailable: 2")
 	outcome{warning: "never let a pod stop"}.check(t, "fewer replicas", inFiles(t, asManifest(withSpec(t, "replicas: 2"))+two, asManifest()+two))
 }
+
+// Under the lock, a pod keeps its hook until a rollout replaces it, and a stop runs that hook.
+func TestAStopIsJudgedByTheHooksOfTheRunningPods(t *testing.T) {
+	removesItsMember := func(p *corev1.Pod) {
+		p.Spec = *newStatefulSet().Spec.Template.Spec.DeepCopy()
+		p.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{
+			Exec: &corev1.ExecAction{Command: []string{"etcdctl", "member", "remove", "a1"}},
+		}}
+	}
+	cluster := newTestCluster(newStatefulSet(markConverged), newPod(0, oldRevision), newPod(1, oldRevision, removesItsMember), newPod(2, oldRevision))
+	stop := asManifest(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(0)) })
+	outcome{finding: "StopHarmsMembers"}.check(t, "a hook in one pod", inCluster(t, cluster, stop))
+}

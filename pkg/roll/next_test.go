@@ -112,6 +112,7 @@ func TestNextDecidesForEachState(t *testing.T) {
 	for _, c := range cases {
 		t.Run(strings.TrimSpace(c.id+" "+c.name), func(t *testing.T) {
 			d := Next(c.o)
+			checkReadsBack(t, d)
 			partition := unchanged
 			if d.Write != nil && d.Write.SetPartition {
 				partition = d.Write.Partition

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// History is what the StatefulSet remembers.
-type History struct {
+// Memory is what the StatefulSet remembers, as programs get it.
+type Memory struct {
 	Namespace string                    `json:"namespace"`
 	Name      string                    `json:"name"`
 	Rollouts  []rollout.Summary         `json:"rollouts"`                       // the oldest first; the last one may still be running
@@ -27,7 +27,11 @@ type History struct {
 	Events    []event                   `json:"recent"`
 	Changes   [][]string                `json:"changes,omitempty"` // for each of Rollouts
 	Notes     []string                  `json:"notes,omitempty"`
+}
 
+// History tells it.
+type History struct {
+	Memory
 	observed roll.Observed
 	flags    plugin.ClusterFlags
 }
@@ -36,10 +40,10 @@ type History struct {
 func Read(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet) History {
 	observed := observe.Read(set, nil, cluster.Clock())
 	record := observed.Record
-	h := History{
+	h := History{observed: observed, flags: cluster.Flags, Memory: Memory{
 		Namespace: set.Namespace, Name: set.Name, Rollouts: append([]rollout.Summary{}, record.History...),
-		Problems: record.Problems, Evictions: record.Evicted, observed: observed, flags: cluster.Flags,
-	}
+		Problems: record.Problems, Evictions: record.Evicted,
+	}}
 	if situation.HasRollout(observed) {
 		h.Rollouts = append(h.Rollouts, record.Summary())
 		if len(record.RecentRevisions) > 1 {

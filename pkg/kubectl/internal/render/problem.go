@@ -71,26 +71,28 @@ func (s View) Problem(wide bool) plugin.Problem {
 // headline prefers the reason of a halt or a block as its code, because alerts and runbooks go by that.
 func (s View) headline() (what, code string) {
 	name, code := s.Name(), cmp.Or(s.Cause.Key, string(s.Reason))
-	switch s.Rollout {
-	case situation.Halted:
-		return "the rollout of " + name + " has halted", code
-	case situation.Refused:
-		if s.Phase == rollout.PhasePaused {
-			return "the rollout of " + name + " is paused, and its new template is refused", s.Cause.Key
-		}
-		return "the new template of " + name + " is refused", code
-	case situation.Blocked, situation.JobStuck:
-		return "the rollout of " + name + " is blocked", code
-	}
-	switch s.Kind {
-	case situation.LosesData, situation.AboutToRepair, situation.MayStillStart, situation.Faulty:
+	switch {
+	case s.Rollout == situation.Halted:
+		what = "the rollout of " + name + " has halted"
+	case s.Rollout == situation.Refused && s.Phase == rollout.PhasePaused:
+		what, code = "the rollout of "+name+" is paused, and its new template is refused", s.Cause.Key
+	case s.Rollout == situation.Refused:
+		what = "the new template of " + name + " is refused"
+	case s.Rollout == situation.Blocked, s.Rollout == situation.JobStuck:
+		what = "the rollout of " + name + " is blocked"
+	case s.Cause.Exists():
 		return name + " " + s.Cause.Predicate, cmp.Or(s.Cause.Key, s.Cause.Code)
-	case situation.Degraded:
+	case s.Kind == situation.Degraded:
 		return name + " " + situation.IsNotHealthy, "MemberDown"
-	case situation.Forming:
+	case s.Kind == situation.Forming:
 		return name + " " + situation.IsNotHealthy, code
+	default:
+		return "", ""
 	}
-	return "", ""
+	if s.Kind == situation.LosesData {
+		what = name + " " + s.Cause.Predicate + ", and " + what
+	}
+	return what, code
 }
 
 // activity says what goes on, apart from a cause.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/stored"
@@ -41,13 +42,7 @@ func (s View) Lines(style terminal.Style, wide bool) []string {
 	} else {
 		add("change", safetext.OneLine(changes, 120))
 	}
-	// The first line has the state of etcd, and nobody is sent to the command that they have just run.
-	p.Etcd = ""
-	for i, a := range p.Advice {
-		if s.Flags.Command(a.Command) == s.Command("status") {
-			p.Advice[i] = advice.Say(a.Text)
-		}
-	}
+	p.Etcd, p.Advice = "", lookup.Map(p.Advice, s.elsewhere) // the first line has the state of etcd
 	// The runbook of a halt begins with this diagnosis, and the screen should fit a small terminal.
 	if hasCause && s.Health.State != situation.NoQuorum && !wide {
 		p.Runbook = ""
@@ -68,7 +63,9 @@ func (s View) Lines(style terminal.Style, wide bool) []string {
 		}
 	}
 	if r := s.DrainRefused; r != nil {
-		add("drain", "refused "+s.ago(r.At)+": "+s.Flags.InMessage(stored.ReadMessage(r.Why).Fact))
+		why := stored.ReadMessage(r.Why)
+		add("drain", "refused "+s.ago(r.At)+": "+s.Flags.InMessage(why.Fact))
+		lines = append(lines, s.adviceLines(style, "    ", "    ", s.elsewhere(why.Advice()))...)
 	}
 	if j.Job != nil {
 		add("Job", j.Job.Name+", for "+j.Job.For)
@@ -96,7 +93,18 @@ func (s View) Lines(style terminal.Style, wide bool) []string {
 	return append(lines, s.noteLines(style, p)...)
 }
 
+// elsewhere sends nobody to the command that they have just run.
+func (s View) elsewhere(a advice.Advice) advice.Advice {
+	if s.Flags.Command(a.Command) == s.Command("status") {
+		return advice.Say(a.Text)
+	}
+	return a
+}
+
 func (s View) adviceLines(style terminal.Style, first, rest string, a advice.Advice) []string {
+	if a == (advice.Advice{}) {
+		return nil
+	}
 	return plugin.AdviceLines(style, first, rest, a.Run(a.Purpose, s.Flags.Command(a.Command)))
 }
 

@@ -86,9 +86,9 @@ func (a *adoption) print() error {
 	answer := *a.answer
 	if answer.Result == adopted && !a.Wide() {
 		forTheRest := a.cluster.Flags.PluginCommand("adopt", answer.Namespace, answer.Name) + " --dry-run=client -o wide"
-		return a.Print(answer, answer.onOneScreen(a.Style(), forTheRest))
+		return a.Print(answer.reportJSON, answer.onOneScreen(a.Style(), forTheRest))
 	}
-	return a.Print(answer, answer.lines(a.Style()))
+	return a.Print(answer.reportJSON, answer.lines(a.Style()))
 }
 
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not

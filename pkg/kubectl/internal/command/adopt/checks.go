@@ -137,6 +137,20 @@ func checkRights(facts adoptFacts) []check.Finding {
 	return list
 }
 
+// secretsForChart says how the tool that has installed etcdroll grants the missing Secrets; "" if there is none, or no such tool.
+func (f adoptFacts) secretsForChart() string {
+	in := f.installation
+	if in == nil || in.ByHand() {
+		return ""
+	}
+	missing := lookup.Where(in.Rights, func(r install.Right) bool { return r.Name != "" && r.Allowed == snapshot.No })
+	if len(missing) == 0 {
+		return ""
+	}
+	names := strings.Join(lookup.Map(missing, func(r install.Right) string { return r.Name }), " and ")
+	return in.Change("add "+names+" to secrets", "grant them in your kustomization")
+}
+
 // grantCommands returns the commands that give the function the right. They create a separate Role,
 // so that no existing Role changes.
 func (f adoptFacts) grantCommands(r install.Right) []string {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/manifest"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/offline"
@@ -60,7 +61,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	for _, r := range reports {
 		lines = append(lines, r.lines(o.Style())...)
 	}
-	return errors.Join(notReadyError(reports...), o.Print(reports, lines))
+	return errors.Join(notReadyError(reports...), o.Print(lookup.Map(reports, func(r adoptReport) reportJSON { return r.reportJSON }), lines))
 }
 
 // manifestFacts gathers the facts about one StatefulSet in the files.

@@ -25,8 +25,8 @@ const (
 	notPossible          readiness = "not possible"
 )
 
-// adoptReport is what adopt prints about one StatefulSet.
-type adoptReport struct {
+// reportJSON is what adopt tells programs about one StatefulSet.
+type reportJSON struct {
 	Namespace string           `json:"namespace"`
 	Name      string           `json:"name"`
 	Answer    readiness        `json:"answer"`
@@ -35,8 +35,15 @@ type adoptReport struct {
 	Derived   *derivedSettings `json:"derived,omitempty"`
 	Changes   []string         `json:"changes"`
 	Result    string           `json:"result"`
+}
 
-	next []string // what to do afterwards
+// adoptReport adds what only people get.
+type adoptReport struct {
+	reportJSON
+
+	// byChart comes before the commands, whose Role the tool that has installed etcdroll would not know.
+	byChart string
+	next    []string // what to do afterwards
 
 	// etcd is its state, if the members were asked.
 	etcd string
@@ -48,10 +55,10 @@ type adoptReport struct {
 
 // newReport checks the StatefulSet, and decides whether etcdroll can manage it.
 func newReport(facts adoptFacts) adoptReport {
-	r := adoptReport{
+	r := adoptReport{byChart: facts.secretsForChart(), reportJSON: reportJSON{
 		Namespace: facts.set.Namespace, Name: facts.set.Name, Answer: ready, Findings: judge(facts),
 		Changes: facts.change.descriptions, Result: "Nothing was changed.",
-	}
+	}}
 	for _, found := range r.Findings {
 		r.Commands = append(r.Commands, found.Commands...)
 	}
@@ -155,6 +162,8 @@ func (d *derivedSettings) lines(style terminal.Style) []string {
 // headline says what has happened.
 func (r adoptReport) headline() string {
 	switch {
+	case len(r.Commands) > 0 && r.byChart != "":
+		return "not ready yet. First " + r.byChart + ". Then run adopt again. Or run these commands in this order:"
 	case r.Answer == readyAfterCommands:
 		return "not ready yet. Run these commands in this order:"
 	case r.Answer == unknownUntilCommands:

@@ -45,5 +45,5 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	}
 	h := past.Read(ctx, cluster, set)
 	h.AddEvents(ctx, cluster, maxEvents, alsoTold || c.Structured())
-	return c.Print(h, append([]string{c.Style().Paint(terminal.Bold, h.Namespace+"/"+h.Name)}, h.Lines(c.Style())...))
+	return c.Print(h.Memory, append([]string{c.Style().Paint(terminal.Bold, h.Namespace+"/"+h.Name)}, h.Lines(c.Style())...))
 }

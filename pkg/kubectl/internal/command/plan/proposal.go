@@ -62,6 +62,8 @@ type proposal struct {
 
 	// ofInput are the warnings that say what was not read. They come first, because they may explain each finding.
 	ofInput []string
+	// showsTooLittle says that a warning has told of a finding which the files leave open.
+	showsTooLittle bool
 	// doubt is a warning that the first line must not hide.
 	doubt string
 	// oldFindings are those of the older files themselves.

@@ -56,8 +56,6 @@ func (p *proposal) weighFindings(unchanged proposal, observed offline.Observatio
 // reportUnproven avoids the words of the finding where they speak of permissions or of members that did not answer.
 func (p *proposal) reportUnproven(f finding, isIntroduced bool, observed offline.Observation) {
 	const tooLittle = "the files show too little to rule this out: "
-	// One missing object leaves many things open, and one warning is enough to fetch it.
-	hasWarned := slices.ContainsFunc(p.Warnings, func(text string) bool { return strings.HasPrefix(text, tooLittle) })
 	switch {
 	case f.Code == snapshot.Code(rollout.ReasonCredentialsInvalid):
 		p.Notes = append(p.Notes, "not checked: whether etcdroll's credentials fit")
@@ -66,7 +64,8 @@ func (p *proposal) reportUnproven(f finding, isIntroduced bool, observed offline
 	case isIntroduced && f.Code == snapshot.CodePeerCertificateUnknown:
 		p.warn("the TLS between the members changes, and the files do not show its certificates. " +
 			"Check that old and new pods trust each other's CA, or the members will refuse each other")
-	case isIntroduced && !hasWarned:
+	case isIntroduced && !p.showsTooLittle: // one missing object leaves many things open, and one warning is enough to fetch it
+		p.showsTooLittle = true
 		p.warn(tooLittle + f.What)
 	default:
 		p.Notes = append(p.Notes, tooLittle+f.What)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
@@ -15,6 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // This file follows a new number of replicas to the members and their claims.
@@ -33,14 +35,14 @@ func (c change) followsMemberList(now snapshot.Snapshot) bool {
 	return after > 0 && after < podspec.Replicas(c.live) && after == len(memberList(now))
 }
 
-func (p *proposal) judgeReplicas(ctx context.Context, c change, now snapshot.Snapshot) {
-	listed := memberList(now)
+func (p *proposal) judgeReplicas(ctx context.Context, c change, now *observe.Observation) {
+	listed := memberList(now.Snapshot)
 	switch before, after := podspec.Replicas(c.live), podspec.Replicas(c.proposed); {
 	case before == after:
 	case before == 0:
 		p.warnOfWake(ctx, c)
 	case after == 0:
-		p.judgeStop(ctx, c)
+		p.judgeStop(ctx, c, now.PodObjects)
 	case after < before:
 		p.judgeFewerPods(ctx, c, listed)
 	default:
@@ -49,7 +51,7 @@ func (p *proposal) judgeReplicas(ctx context.Context, c change, now snapshot.Sna
 }
 
 // judgeStop takes 0 replicas to be on purpose.
-func (p *proposal) judgeStop(ctx context.Context, c change) {
+func (p *proposal) judgeStop(ctx context.Context, c change, pods []*corev1.Pod) {
 	if deletesClaims(c.proposed, retentionOf(c.proposed).WhenScaled) {
 		p.find("ClaimsDeleted", "first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain",
 			"with 0 replicas and whenScaled: Delete, Kubernetes would delete the claims of all members, and with them their data")
@@ -57,6 +59,15 @@ func (p *proposal) judgeStop(ctx context.Context, c change) {
 	}
 	const stops = "with 0 replicas, Kubernetes stops all members of this StatefulSet"
 	m := c.memberBefore(ctx, 0)
+	for i, pod := range pods { // one may still have a hook that the template has lost
+		if pod == nil {
+			continue
+		}
+		running := podspec.AsTemplate(c.live, pod)
+		if own := podspec.MemberOf(running, i, configMapsIn(ctx, c.present, running)); own.StopRisk().What != "" && own.StopRisk().Script == "" {
+			m = own
+		}
+	}
 	switch risk := m.StopRisk(); {
 	case m.Files().Ephemeral:
 		p.warn(stops + ". Their data goes with their pods, because no persistent volume has it")

@@ -55,7 +55,7 @@ func (p *proposal) judgeSpec(ctx context.Context, c change, observed *observe.Ob
 		p.find(codeSelectorMismatch, remedy, "%s", why)
 	}
 	p.describeFields(c)
-	p.judgeReplicas(ctx, c, observed.Snapshot)
+	p.judgeReplicas(ctx, c, observed)
 	p.warnOfRetention(c)
 	if plugin.ReadSet(c.live).FirstOrdinal != plugin.ReadSet(c.proposed).FirstOrdinal {
 		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
