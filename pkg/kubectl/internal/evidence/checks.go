@@ -2,8 +2,6 @@ package evidence
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,18 +14,14 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // This file has the checks that other commands share with status. They have no Commands, so they change no exit code.
-// They find nothing if the pods cannot be read.
 
 // CheckNodes warns if one node holds the quorum.
-func CheckNodes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) []check.Finding {
-	v := &LiveSet{Cluster: c, Set: set}
-	if v.listPods(ctx) != nil {
-		return nil
-	}
-	return situation.SharedNode(observe.Read(set, v.Pod, c.Clock()), func() snapshot.Answer { return hasSeveralNodes(ctx, c) })
+func CheckNodes(ctx context.Context, c *plugin.Cluster, o roll.Observed) []check.Finding {
+	return situation.SharedNode(o, func() snapshot.Answer { return hasSeveralNodes(ctx, c) })
 }
 
 func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) snapshot.Answer {
@@ -42,20 +36,27 @@ func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) snapshot.Answer {
 	return snapshot.No
 }
 
-// CheckClaims warns of claims that are being deleted. With onlyOutdated, it names the pods that a rollout leaves alone.
-func CheckClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, onlyOutdated bool) []check.Finding {
-	v := &LiveSet{Cluster: c, Set: set}
-	if v.listPods(ctx) != nil {
-		return nil
+// DeletedClaims joins the claims that are being deleted with the pods, which may be none.
+func DeletedClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods Pods) diagnosis.Cluster {
+	e := situation.Evidence{Deleted: readDeletedClaims(ctx, c, set, pods.List())}
+	return e.Join(set, observe.Read(set, pods.Named, c.Clock()))
+}
+
+// GoOn writes the annotations that end a wait of the rollout. It then prints the lines, and names each pod that the
+// rollout will not replace because of its claim.
+func GoOn(ctx context.Context, cli *plugin.CLI, c *plugin.Cluster, set *appsv1.StatefulSet, annotations map[string]any, lines ...string) error {
+	pods, _ := ListPods(ctx, c, set)
+	cluster := DeletedClaims(ctx, c, set, pods)
+	if err := c.Annotate(ctx, set, annotations); err != nil {
+		return err
 	}
-	e := situation.Evidence{Deleted: readDeletedClaims(ctx, c, set, slices.Collect(maps.Values(v.Pods)))}
-	cluster := e.Join(set, observe.Read(set, v.Pod, c.Clock()))
-	counts := func(f diagnosis.Finding) bool { return !onlyOutdated || cluster.Deletion.Pod(f.Subject).NeedsNew }
-	found := situation.ClaimsWarning(cluster, lookup.Where(cluster.DeletedClaims(), counts))
-	if onlyOutdated && len(found) > 0 {
-		found[0].What += ". etcdroll replaces no such pod"
+	stays := func(f diagnosis.Finding) bool { return cluster.Deletion.Pod(f.Subject).NeedsNew }
+	for _, warning := range situation.ClaimsWarning(cluster, lookup.Where(cluster.DeletedClaims(), stays)) {
+		warning.What += ". etcdroll replaces no such pod"
+		lines = append(lines, check.Lines(cli.Style(), c.Flags, warning)...)
 	}
-	return found
+	cli.PrintLines(lines)
+	return nil
 }
 
 // FindObstacle checks the installation, as far as the user may read it. It returns nil if it finds no fault.

@@ -3,8 +3,6 @@ package evidence
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -12,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
@@ -29,7 +28,7 @@ type LiveSet struct {
 
 	Cluster  *plugin.Cluster
 	Set      *appsv1.StatefulSet
-	Pods     map[string]*corev1.Pod // by name
+	Pods     Pods
 	Answer   membersAnswer
 	evidence situation.Evidence
 	watchErr error
@@ -44,8 +43,8 @@ func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, 
 	}
 	var e reader
 	e.prepare(ctx, c, set)
-	v := &LiveSet{Cluster: c, Set: set, evidence: e.Evidence}
-	return v, v.listPods(ctx)
+	pods, err := ListPods(ctx, c, set)
+	return &LiveSet{Cluster: c, Set: set, Pods: pods, evidence: e.Evidence}, err
 }
 
 // OfSet is what the StatefulSet itself shows, without its pods and members.
@@ -57,7 +56,7 @@ func OfSet(c *plugin.Cluster, set *appsv1.StatefulSet) situation.Situation {
 // out what it cannot read, because a pipeline often has only the right to read the StatefulSet.
 func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, compared *Comparison) situation.Situation {
 	v := &LiveSet{Cluster: c, Set: set, looksOften: true}
-	if v.listPods(ctx) != nil || len(v.Pods) == 0 {
+	if v.Pods, _ = ListPods(ctx, c, set); len(v.Pods) == 0 {
 		return OfSet(c, set)
 	}
 	v.lookOnce(ctx, compared)
@@ -84,11 +83,12 @@ func InFull(ctx context.Context, c *plugin.Cluster, name string) (situation.Situ
 }
 
 func (v *LiveSet) readPods(ctx context.Context) error {
-	if err := v.listPods(ctx); err != nil {
-		return err
+	pods, err := ListPods(ctx, v.Cluster, v.Set)
+	if err == nil {
+		v.Pods = pods
+		v.readEvidence(ctx)
 	}
-	v.readEvidence(ctx)
-	return nil
+	return err
 }
 
 func (v *LiveSet) readEvidence(ctx context.Context) {
@@ -97,7 +97,7 @@ func (v *LiveSet) readEvidence(ctx context.Context) {
 	if phase := rollout.Phase(v.Set.Annotations[keys.AnnotationPhase]); v.looksOften && (phase == rollout.PhaseRolling || phase == rollout.PhasePending) {
 		read = readOwn
 	}
-	v.evidence = read(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
+	v.evidence = read(ctx, v.Cluster, v.Set, v.Pods.List())
 	v.evidence.Restarts = readRestarts(ctx, v.Cluster, v.Pods)
 }
 
@@ -119,17 +119,26 @@ func (v *LiveSet) lookOnce(ctx context.Context, compared *Comparison) {
 	v.Answer.hashes = compared.onSuspicion(ctx, v.evidence, v.Answer.observed)
 }
 
-func (v *LiveSet) listPods(ctx context.Context) error {
-	selected := metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(v.Set.Spec.Selector)}
-	list, err := v.Cluster.Client.CoreV1().Pods(v.Set.Namespace).List(ctx, selected)
+// Pods are by name.
+type Pods map[string]*corev1.Pod
+
+// Named returns nil if there is no such pod.
+func (p Pods) Named(name string) *corev1.Pod { return p[name] }
+
+// List is in the order of the names.
+func (p Pods) List() []*corev1.Pod { return lookup.Map(lookup.SortedKeys(p), p.Named) }
+
+// ListPods reads those that the StatefulSet selects.
+func ListPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (Pods, error) {
+	list, err := c.Client.CoreV1().Pods(set.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(set.Spec.Selector)})
 	if err != nil {
-		return plugin.WithRemedy("list pods in namespace "+v.Set.Namespace, err)
+		return nil, plugin.WithRemedy("list pods in namespace "+set.Namespace, err)
 	}
-	v.Pods = map[string]*corev1.Pod{}
+	pods := Pods{}
 	for i := range list.Items {
-		v.Pods[list.Items[i].Name] = &list.Items[i]
+		pods[list.Items[i].Name] = &list.Items[i]
 	}
-	return nil
+	return pods, nil
 }
 
 func (v *LiveSet) checkInstallation(ctx context.Context) {
@@ -140,11 +149,9 @@ func (v *LiveSet) checkInstallation(ctx context.Context) {
 // Now is the API server's time, as far as it is known.
 func (v *LiveSet) Now() time.Time { return v.Cluster.Clock().Add(v.Answer.clockSkew) }
 
-func (v *LiveSet) Pod(name string) *corev1.Pod { return v.Pods[name] }
-
 // Situation combines the latest state of the StatefulSet, its pods and its members.
 func (v *LiveSet) Situation() situation.Situation {
-	observed, e := observe.Read(v.Set, v.Pod, v.Now()), v.evidence
+	observed, e := observe.Read(v.Set, v.Pods.Named, v.Now()), v.evidence
 	if !observed.Set.Managed {
 		plugin.ForgetRollout(&observed)
 	}
@@ -171,8 +178,8 @@ func WatchNote(err error) string {
 // address or a setting has changed.
 func (v *LiveSet) ConnectionKey() string {
 	text := fmt.Sprint(v.Set.Generation, v.Set.Annotations[keys.AnnotationConfig])
-	for _, name := range slices.Sorted(maps.Keys(v.Pods)) {
-		text += " " + string(v.Pods[name].UID) + " " + observe.MemberIP(v.Pods[name], v.Now())
+	for _, pod := range v.Pods.List() {
+		text += " " + string(pod.UID) + " " + observe.MemberIP(pod, v.Now())
 	}
 	return text
 }

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
@@ -21,16 +20,15 @@ import (
 // recently is as long as Kubernetes keeps the Events that name a cause, by default.
 const recently = time.Hour
 
-func readRestarts(ctx context.Context, c *plugin.Cluster, pods map[string]*corev1.Pod) (list []situation.Restart) {
-	for _, name := range lookup.SortedKeys(pods) {
-		pod := pods[name]
+func readRestarts(ctx context.Context, c *plugin.Cluster, pods Pods) (list []situation.Restart) {
+	for _, pod := range pods.List() {
 		for _, s := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
 			ended := s.LastTerminationState.Terminated
 			if s.State.Running == nil || ended == nil || c.Clock().Sub(ended.FinishedAt.Time) > recently {
 				continue
 			}
 			list = append(list, situation.Restart{
-				Pod: name, Container: s.Name, Count: s.RestartCount, At: ended.FinishedAt.Time,
+				Pod: pod.Name, Container: s.Name, Count: s.RestartCount, At: ended.FinishedAt.Time,
 				Cause: safetext.BothEnds(causeOfRestart(ctx, c, pod, s), diagnosis.ErrorWidth), IsReady: s.Ready,
 			})
 		}

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"context"
+	"crypto/x509"
 	"slices"
 	"strings"
 	"time"
@@ -13,10 +14,14 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/template/certificates"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/netpolicy"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/observe/credentials"
 )
 
 // readTimeout is for the evidence about one pod. A node that is gone never answers.
@@ -131,4 +136,56 @@ func injectedInto(pod *corev1.Pod) string {
 	isInjected := func(c corev1.Container) bool { return podspec.ContainerNamed(&own.Spec, c.Name) == nil }
 	injected := lookup.Where(slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers), isInjected)
 	return strings.Join(lookup.Map(injected, func(c corev1.Container) string { return c.Name }), " ")
+}
+
+// readSurroundings adds the signs that other objects have about each pod: its CAs and the NetworkPolicies.
+// What the user may not read gives no sign.
+func (e *reader) readSurroundings(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p *corev1.Pod) bool { return p == nil || !metav1.IsControlledBy(p, set) })
+	policies, configMaps := readPolicies(ctx, c, set, pods), c.ConfigMapsOf(ctx, set)
+	files := credentials.NewCertificateFiles(ctx, c.API)
+	for _, pod := range pods {
+		signs := e.Signs[pod.Name]
+		signs.Policy = policies[pod.Name]
+		addCAs(&signs, files.Of(set, pod, configMaps), observe.Pod(pod, set.UID).Started, c.Clock())
+		e.Signs[pod.Name] = signs
+	}
+}
+
+func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate, podspec.KeyRef), started, now time.Time) {
+	const forPeers = "peer-trusted-ca-file"
+	for _, flag := range []string{"trusted-ca-file", forPeers} {
+		cas, source := read(flag)
+		if issued := certificates.IssuedSince(cas, started, now); !issued.IsZero() {
+			signs.NewCA = diagnosis.NewCA{Source: source.String(), Issued: issued, IsForPeers: flag == forPeers}
+		}
+	}
+	cas, _ := read(forPeers)
+	chain, source := read("peer-client-cert-file")
+	if source.Name == "" {
+		chain, _ = read("peer-cert-file")
+	}
+	err := certificates.VerifyChain(chain, certificates.PoolOf(cas), now, x509.ExtKeyUsageClientAuth)
+	signs.HasValidPeerCertificate = err == nil
+	if err != nil && len(chain) > 0 && signs.NewCA.IsForPeers {
+		signs.NewCA.Refusal = safetext.Verification(err, now)
+	}
+}
+
+// readPolicies has an entry for each pod that the policies separate from another.
+func readPolicies(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) map[string]diagnosis.Policy {
+	namespace, _ := netpolicy.ReadNamespace(ctx, c.Client, set.Namespace)
+	if len(namespace.Policies) == 0 {
+		return nil
+	}
+	members := lookup.Map(pods, netpolicy.MemberIn)
+	found := map[string]diagnosis.Policy{}
+	for i, pod := range pods {
+		if gap := namespace.FirstGap(members[i:i+1], members); gap != nil {
+			found[pod.Name] = diagnosis.Policy{Gap: gap.String(), Remedy: gap.Remedy(set)}
+		}
+	}
+	return found
 }

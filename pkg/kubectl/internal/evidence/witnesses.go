@@ -4,18 +4,24 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	resources "k8s.io/component-helpers/resource"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/volumes"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -105,4 +111,90 @@ func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace, name string) 
 	}
 	history := append(eventsOf(ctx, c, claim), corev1.Event{})
 	return history[max(0, slices.IndexFunc(history, isWarning))].Message
+}
+
+// witnessesOfJob adds what the function does not store about the latest pod of a rehearsal or a hook: what it demands of
+// a node, and the output of a hook that has failed.
+func witnessesOfJob(ctx context.Context, c *plugin.Cluster, namespace string, job *rollout.Job) []diagnosis.Witnesses {
+	if job == nil || job.Over {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	pods, err := c.Client.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + job.Name})
+	if err != nil || len(pods.Items) == 0 {
+		return nil
+	}
+	pod := slices.MaxFunc(pods.Items, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	w := diagnosis.Witnesses{Pod: pod.Name, Command: describePod}
+	findsNoNode := func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable }
+	switch {
+	case slices.ContainsFunc(pod.Status.Conditions, findsNoNode):
+		// A rehearsal mounts no claim of the member, so its own node affinity has the zone of that volume.
+		quoteDemands(ctx, c, &w, &pod)
+	case job.Failure != "":
+		quoteOutput(ctx, c, &w, &pod)
+	default:
+		return nil
+	}
+	return []diagnosis.Witnesses{w}
+}
+
+// quoteOutput takes the termination message only if there is no log, because it is usually the end of that log.
+func quoteOutput(ctx context.Context, c *plugin.Cluster, w *diagnosis.Witnesses, pod *corev1.Pod) {
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		ended := lastEnd(s)
+		if ended == nil || ended.ExitCode == 0 {
+			continue
+		}
+		words := lastWordsOf(ctx, c, pod, s.Name)
+		w.Add("log of "+s.Name, words...)
+		if len(words) == 0 {
+			w.Add("last message of "+s.Name, diagnosis.ReadLog(ended.Message).LastWords...)
+		}
+		w.Command = "kubectl logs POD -c " + s.Name
+	}
+}
+
+// The scheduler only counts the nodes that it has turned down, and names no label, zone or amount. This file takes those
+// from the pod, and not from its template, which admission may have changed.
+
+// quoteDemands adds what a pod without a node asks for, because the scheduler names no label, zone or amount. It takes the
+// pod, which admission may have changed, and leaves out a volume that the user may not read.
+func quoteDemands(ctx context.Context, c *plugin.Cluster, w *diagnosis.Witnesses, pod *corev1.Pod) {
+	var requests []string
+	amounts := resources.PodRequests(pod, resources.PodResourcesOptions{})
+	for _, name := range slices.Sorted(maps.Keys(amounts)) {
+		if amount := amounts[name]; !amount.IsZero() {
+			requests = append(requests, string(name)+" "+amount.String())
+		}
+	}
+	w.Add("requests", strings.Join(requests, ", "))
+	w.Add("node selector", labels.Set(pod.Spec.NodeSelector).String())
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil {
+		w.Add("node affinity", describeNodes(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution))
+	}
+	for _, volume := range pod.Spec.Volumes {
+		if claim := volume.PersistentVolumeClaim; claim != nil {
+			affinity := cmp.Or(volumes.OfClaim(ctx, c, pod.Namespace, claim.ClaimName).Spec.NodeAffinity, &corev1.VolumeNodeAffinity{})
+			w.Add("node affinity of claim "+claim.ClaimName, describeNodes(affinity.Required))
+		}
+	}
+}
+
+// describeNodes returns text such as "zone in [a b] and disk exists"; "" for nil.
+func describeNodes(selector *corev1.NodeSelector) string {
+	if selector == nil {
+		return ""
+	}
+	var terms []string
+	for _, term := range selector.NodeSelectorTerms {
+		var rules []string
+		for _, rule := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			text := fmt.Sprint(rule.Key, " ", strings.ToLower(string(rule.Operator)), " ", rule.Values)
+			rules = append(rules, strings.TrimSuffix(text, " []"))
+		}
+		terms = append(terms, strings.Join(rules, " and "))
+	}
+	return strings.Join(terms, ", or ")
 }

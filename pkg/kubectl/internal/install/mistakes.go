@@ -1,18 +1,14 @@
 package install
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/safetext"
-	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
@@ -35,14 +31,9 @@ func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *ap
 	if name == "" {
 		return list
 	}
-	config, err := c.API.ConfigMap(ctx, set.Namespace, name)
-	if err != nil && !apierrors.IsNotFound(err) {
+	s, problem, err := c.SettingsOf(ctx, set)
+	if err != nil {
 		return list // the user may lack a permission that the function has
-	}
-	text, exists := cmp.Or(config, &corev1.ConfigMap{}).Data[settings.ConfigKey]
-	s, problem := settings.Configure(set, text, c.ConfigMapsOf(ctx, set))
-	if !exists {
-		problem = settings.Invalid("there is no ConfigMap %s with the key %s", safetext.Quoted(name), settings.ConfigKey)
 	}
 	if problem != nil {
 		warn(snapshot.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")

@@ -13,6 +13,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -20,6 +21,9 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd/members"
@@ -97,6 +101,22 @@ func ConfigMapsOf(set *appsv1.StatefulSet, read func(namespace, name string) (*c
 		}
 	}
 	return found
+}
+
+// SettingsOf reads config.yaml, if the StatefulSet names one. The error says that this command cannot read it.
+func (c *Cluster) SettingsOf(ctx context.Context, set *appsv1.StatefulSet) (s settings.Settings, problem *rollout.ConfigProblem, err error) {
+	var config *corev1.ConfigMap
+	name := set.Annotations[keys.AnnotationConfig]
+	if name != "" {
+		if config, err = c.API.ConfigMap(ctx, set.Namespace, name); err != nil && !apierrors.IsNotFound(err) {
+			return s, nil, err
+		}
+	}
+	text, exists := cmp.Or(config, &corev1.ConfigMap{}).Data[settings.ConfigKey]
+	if s, problem = settings.Configure(set, text, c.ConfigMapsOf(ctx, set)); name != "" && !exists {
+		problem = settings.Invalid("there is no ConfigMap %s with the key %s", safetext.Quoted(name), settings.ConfigKey)
+	}
+	return s, problem, nil
 }
 
 // ServicesIn returns none if it cannot read all.

@@ -138,7 +138,7 @@ func (s View) whyNoAction() string {
 	case len(s.Down) > 0, len(s.Witnesses) > 0:
 	case s.Kind == situation.Evicting && !s.EvictionIsOverdue():
 		return "this is no rollout, and no member is down"
-	case s.Kind == situation.Rolling && s.Phase == rollout.PhaseRolling && slices.Contains(betweenRestarts, s.Reason):
+	case s.Kind == situation.Rolling && slices.Contains(betweenRestarts, s.Reason):
 		return "this is a normal part of a rollout"
 	case isOnTime, s.WaitsUntil.After(o.Now) && s.Reason == rollout.ReasonWaitingForWindow:
 		return "the rollout continues by itself"

@@ -37,8 +37,8 @@ const (
 	NeedsApproval Kind = "NeedsApproval"
 	Waits         Kind = "Waits"   // for a window, for another StatefulSet, or before the last member
 	Unseen        Kind = "Unseen"  // etcdroll has written nothing about the present template
-	NotOurs       Kind = "NotOurs" // the StatefulSet lacks the label, or is being deleted
 	Rolling       Kind = "Rolling" // between two steps
+	Idle          Kind = "Idle"    // as for a StatefulSet that lacks the label, or is being deleted
 )
 
 // name takes the first kind that applies.
@@ -69,8 +69,8 @@ func (s *Situation) name() {
 		{NeedsApproval, s.Reason == rollout.ReasonNotApproved},
 		{Waits, s.IsStopped() && s.Reason != rollout.ReasonPaused && s.Reason != rollout.ReasonForming},
 		{Unseen, s.awaitsEtcdroll},
-		{NotOurs, !o.Set.Managed || o.Set.Deleting},
-		{Rolling, true},
+		{Rolling, s.Phase == rollout.PhaseRolling},
+		{Idle, true},
 	} {
 		if row.applies {
 			s.Kind = cmp.Or(s.Kind, row.kind)

@@ -128,7 +128,7 @@ func TestPlainDataNamesEachSituation(t *testing.T) {
 		"an approval":            {changes{reports(rollout.PhasePaused, rollout.ReasonNotApproved)}, NeedsApproval, NeedsApproval, false},
 		"a window":               {changes{reports(rollout.PhasePending, rollout.ReasonWaitingForWindow)}, Waits, Waits, false},
 		"a template just now":    {changes{newTemplate}, Unseen, Unseen, false},
-		"a deletion":             {changes{func(f *facts) { f.Set.Deleting = true }}, NotOurs, NotOurs, false},
+		"a deletion":             {changes{func(f *facts) { f.Set.Deleting = true }}, Idle, Idle, false},
 		"the time between steps": {changes{reports(rollout.PhaseRolling, rollout.ReasonCoolingDown)}, Rolling, Rolling, false},
 	} {
 		f := healthy()
@@ -139,7 +139,7 @@ func TestPlainDataNamesEachSituation(t *testing.T) {
 		if s.Kind != c.kind || s.Rollout != c.rollout || s.NeedsPerson() != c.needsPerson {
 			t.Errorf("%s: %s over %s, needs a person: %v; cause %q", name, s.Kind, s.Rollout, s.NeedsPerson(), s.Cause.Evidence)
 		}
-		calm := []Kind{Resumes, Restarts, CoolsDown, Converged, Stepping, Evicting, Paused, NeedsApproval, Waits, Unseen, NotOurs, Rolling}
+		calm := []Kind{Resumes, Restarts, CoolsDown, Converged, Stepping, Evicting, Paused, NeedsApproval, Waits, Unseen, Idle, Rolling}
 		if s.Kind.IsProblem() == slices.Contains(calm, c.kind) {
 			t.Errorf("%s: %s is a problem: %v", name, s.Kind, s.Kind.IsProblem())
 		}

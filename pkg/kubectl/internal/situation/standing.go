@@ -5,6 +5,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/rollout"
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -178,4 +179,25 @@ func phaseOf(observed roll.Observed) rollout.Phase {
 func refusesAnotherTemplate(observed roll.Observed) bool {
 	isAnother := observed.Record.Target != observed.Set.UpdateRevision
 	return observed.AtStake().Refusal != "" && (isAnother || !observed.Set.StatusCurrent())
+}
+
+// DeletedPodGets is "" unless a template is held back. Many procedures of vendors change the template and then
+// delete pods, and take for granted that these come back with the change.
+func (s Situation) DeletedPodGets() string {
+	o, set := s.Observed, s.Observed.Set
+	if set.Deleting || set.Replicas == 0 || !set.StatusCurrent() {
+		return ""
+	}
+	old := "the old template (" + set.CurrentRevision + ")"
+	switch allGetLatest := o.RecreatesWithNewTemplate() || set.Partition == 0; {
+	case !allGetLatest && set.Unlocked():
+		return old + "; from " + set.PodName(set.Partition) + " up, the latest"
+	case !allGetLatest:
+		return old
+	case len(o.Outdated()) == 0, s.Phase == rollout.PhaseRolling:
+		return ""
+	case set.Strategy == snapshot.RollingUpdate && set.Partition == 0:
+		return ""
+	}
+	return "the latest template (" + set.UpdateRevision + ")"
 }

@@ -76,7 +76,7 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 	if err != nil {
 		return adoptFacts{}, err
 	}
-	nodes := evidence.CheckNodes(ctx, a.cluster, set)
+	nodes := evidence.CheckNodes(ctx, a.cluster, facts.observed.Observed)
 	rehearsal := facts.installation.RehearsalNotes(ctx, a.cluster, set, facts.observed.Settings)
 	facts.notes = slices.Concat(a.claimed, facts.notes, nodes, rehearsal, a.checkWebhook(ctx, facts), optionalParts(ctx, facts))
 	return facts, nil

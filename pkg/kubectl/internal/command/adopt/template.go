@@ -25,7 +25,7 @@ func checkTemplate(facts adoptFacts) (list []check.Finding) {
 	snap.Template.Risks = facts.risksWithSteps()
 	blocks := guard.JudgeGate(guard.TemplateSafe, snap, snapshot.HealthOnly).Blocks()
 	for _, cause := range guard.TemplateFindings(snap) {
-		found := check.Finding{Severity: check.Stop, Code: cause.Code, Setting: cause.Setting, What: cause.Measured, Remedy: cause.Advice.String()}
+		found := check.Finding{Severity: check.Stop, Code: cause.Code, Setting: cause.Setting, What: cause.Measured, Remedy: facts.flags.Advice(cause.Advice)}
 		if cause.Code == snapshot.CodeGraceTooShort || cause.Code == snapshot.CodeFlagRemoved {
 			found.Remedy += facts.underTheLock()
 		}

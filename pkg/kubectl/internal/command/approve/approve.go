@@ -10,7 +10,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice"
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
@@ -67,12 +66,7 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 	if objection != "" {
 		lines = append(lines, "warning: "+objection+". An approval does not override that. For what to do, run: "+s.Command("status"))
 	}
-	lines = append(lines, check.Lines(c.Style(), cluster.Flags, evidence.CheckClaims(ctx, cluster, set, true)...)...)
-	if err := cluster.Annotate(ctx, set, map[string]any{annotation: latest}); err != nil {
-		return err
-	}
-	c.PrintLines(lines)
-	return nil
+	return evidence.GoOn(ctx, c, cluster, set, map[string]any{annotation: latest}, lines...)
 }
 
 // objectionTo is what etcdroll has found against the revision; "" if nothing.

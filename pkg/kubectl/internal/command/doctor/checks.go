@@ -19,6 +19,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // runChecks returns the result of each check, in the order in which a person solves
@@ -28,7 +29,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		if len(found) == 0 && ifNone != "" {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: ifNone}}
 		}
-		for _, finding := range found {
+		for _, finding := range check.Worded(e.Flags, found...) {
 			finding.Check = cmp.Or(finding.Check, name)
 			list = append(list, finding)
 		}
@@ -67,7 +68,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
 		record("Rehearsal", e.checkRehearsal(ctx, set), "")
 		// These three never count as unknown, because that would change the exit code for a user who may not list pods.
-		record("Nodes", evidence.CheckNodes(ctx, e.In(set.Namespace), set), "")
+		record("Nodes", evidence.CheckNodes(ctx, e.In(set.Namespace), observe.Read(set, e.pods[set].Named, e.Clock())), "")
 		record("Claims", e.checkClaims(ctx, set), "")
 		record("Budgets", e.checkBudgets(ctx, set), "")
 	}

@@ -6,14 +6,12 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -70,15 +68,7 @@ func (e *examination) checkBudgets(ctx context.Context, set *appsv1.StatefulSet)
 	if e.exists(err) != snapshot.Yes || len(budgets.Items) < 2 {
 		return nil
 	}
-	var pods []*corev1.Pod
-	s := plugin.ReadSet(set)
-	for i := range s.PodCount() {
-		pod, err := e.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(i), metav1.GetOptions{})
-		if e.exists(err) == snapshot.Yes { // otherwise the labels of the template stand for it
-			pods = append(pods, pod)
-		}
-	}
-	why := observe.BudgetOfRollout(budgets.Items, set, pods).WhyEvictionsFail()
+	why := observe.BudgetOfRollout(budgets.Items, set, e.pods[set].List()).WhyEvictionsFail()
 	if why == "" {
 		return nil
 	}

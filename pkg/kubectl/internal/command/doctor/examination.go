@@ -10,9 +10,9 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 )
@@ -22,8 +22,9 @@ type examination struct {
 	*plugin.Cluster
 	installation  *install.Installation
 	sets, managed []*appsv1.StatefulSet
-	installations map[string]*install.Installation // by namespace of the managed StatefulSets
-	err           error                            // of the first request that has failed; no finding counts then
+	pods          map[*appsv1.StatefulSet]evidence.Pods // of the managed StatefulSets, as far as the user may list them
+	installations map[string]*install.Installation      // by namespace of the managed StatefulSets
+	err           error                                 // of the first request that has failed; no finding counts then
 }
 
 // exists converts the error of a GET request into the answer whether the object exists. The answer is
@@ -43,20 +44,6 @@ func (e *examination) exists(err error) snapshot.Answer {
 // managedHere leaves out the StatefulSets of other namespaces, which may have another installation.
 func (e *examination) managedHere() []*appsv1.StatefulSet {
 	return lookup.Where(e.managed, func(set *appsv1.StatefulSet) bool { return set.Namespace == e.Namespace })
-}
-
-// settingsOf leaves it to the check of the settings to say why they are not known.
-func (e *examination) settingsOf(ctx context.Context, set *appsv1.StatefulSet) (s settings.Settings, isKnown bool) {
-	text := ""
-	if name := set.Annotations[keys.AnnotationConfig]; name != "" {
-		config, err := e.API.ConfigMap(ctx, set.Namespace, name)
-		if err != nil {
-			return s, false
-		}
-		text = config.Data[settings.ConfigKey]
-	}
-	s, problem := settings.Configure(set, text, e.ConfigMapsOf(ctx, set))
-	return s, problem == nil
 }
 
 // neededByEveryStatefulSet lists the rights that the trigger and the function need in each namespace
@@ -90,6 +77,7 @@ func newExamination(ctx context.Context, c *plugin.Cluster, name string, allName
 		return nil, err
 	}
 	e := &examination{Cluster: c, installation: in, installations: map[string]*install.Installation{c.Namespace: in}}
+	e.pods = map[*appsv1.StatefulSet]evidence.Pods{}
 	if allNamespaces {
 		c = c.In(metav1.NamespaceAll)
 	}
@@ -106,6 +94,7 @@ func newExamination(ctx context.Context, c *plugin.Cluster, name string, allName
 			continue
 		}
 		e.managed = append(e.managed, &set)
+		e.pods[&set], _ = evidence.ListPods(ctx, c, &set)
 		if e.installations[set.Namespace] == nil {
 			if e.installations[set.Namespace], err = install.Find(ctx, c.In(set.Namespace), nil); err != nil {
 				return nil, err

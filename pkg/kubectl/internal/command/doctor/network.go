@@ -48,16 +48,11 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 
 // checkWayToMembers reports the first member that the function may not reach.
 func (e *examination) checkWayToMembers(ctx context.Context, function, member netpolicy.Party, set *appsv1.StatefulSet) []check.Finding {
-	configured, isKnown := e.settingsOf(ctx, set)
-	if !isKnown {
+	configured, problem, err := e.SettingsOf(ctx, set)
+	if problem != nil || err != nil { // the check of the settings says why
 		return nil
 	}
-	s := plugin.ReadSet(set)
-	for index := range s.PodCount() {
-		pod, err := e.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(index), metav1.GetOptions{})
-		if err != nil {
-			continue
-		}
+	for _, pod := range e.pods[set].List() {
 		member.Pod = *pod
 		way := netpolicy.Connection{From: function, To: member, Port: int32(configured.Port)}
 		if found := findingsOf(way, "the function", "pod "+pod.Name); found != nil {

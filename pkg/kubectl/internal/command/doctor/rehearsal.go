@@ -16,7 +16,7 @@ import (
 // checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
 // every cause, such as full nodes.
 func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) (list []check.Finding) {
-	if s, isKnown := e.settingsOf(ctx, set); isKnown {
+	if s, problem, err := e.SettingsOf(ctx, set); problem == nil && err == nil {
 		list = e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s)
 	}
 	return append(list, e.lastRehearsal(set)...)

@@ -17,6 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -125,14 +126,15 @@ func (e *examination) checkLoops() (list []check.Finding) {
 	for _, set := range e.managed {
 		for _, loop := range observe.Read(set, nil, e.Clock()).Loops() {
 			list = append(list, check.Finding{Severity: check.Warn, Code: "WriteUndone",
-				What: set.Namespace + "/" + set.Name + ": " + loop.What, Remedy: loop.Advice.String()})
+				What: set.Namespace + "/" + set.Name + ": " + loop.What}.Advising(loop.Advice))
 		}
 	}
 	return list
 }
 
 func (e *examination) checkClaims(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
-	found := check.Worded(e.Flags, evidence.CheckClaims(ctx, e.In(set.Namespace), set, false)...)
+	cluster := evidence.DeletedClaims(ctx, e.In(set.Namespace), set, e.pods[set])
+	found := situation.ClaimsWarning(cluster, cluster.DeletedClaims())
 	for i := range found {
 		found[i].What = "in " + set.Namespace + "/" + set.Name + ", " + found[i].What
 	}

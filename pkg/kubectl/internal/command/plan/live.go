@@ -87,7 +87,7 @@ func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change, writt
 		return p, err
 	}
 	if budgets, err := c.API.Budgets(ctx, p.Namespace); err == nil { // otherwise the gate says that they cannot be read
-		p.warnOfBudgets(change, budgets, withBudgets(budgets, change.files.Budgets(p.Namespace)))
+		p.warnOfBudgets(change, budgets, withApplied(budgets, change.files.Budgets(p.Namespace)))
 	}
 	return p, nil
 }

@@ -133,12 +133,16 @@ func (o overlay) Budgets(ctx context.Context, namespace string) ([]policyv1.PodD
 		}
 		proposed[i].Status = lookup.First(live, selectsTheSame).Status
 	}
-	return withBudgets(live, proposed), err
+	return withApplied(live, proposed), err
 }
 
-func withBudgets(present, applied []policyv1.PodDisruptionBudget) []policyv1.PodDisruptionBudget {
-	isReplaced := func(b policyv1.PodDisruptionBudget) bool {
-		return slices.ContainsFunc(applied, func(p policyv1.PodDisruptionBudget) bool { return p.Name == b.Name })
+// withApplied returns the objects of one kind after an apply.
+func withApplied[T any, P interface {
+	*T
+	GetName() string
+}](present, applied []T) []T {
+	isReplaced := func(old T) bool {
+		return slices.ContainsFunc(applied, func(next T) bool { return P(&next).GetName() == P(&old).GetName() })
 	}
 	return append(slices.DeleteFunc(slices.Clone(present), isReplaced), applied...)
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/netpolicy"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/offline"
@@ -60,13 +59,6 @@ func (s sides) warnOfPolicies(p *proposal, one pair) {
 
 func (p *proposal) skipPolicies(fault error) {
 	p.advise("not checked: the NetworkPolicies, because of " + terminal.OneLine(fault.Error()))
-}
-
-func withApplied(present, applied []networkingv1.NetworkPolicy) []networkingv1.NetworkPolicy {
-	isReplaced := func(old networkingv1.NetworkPolicy) bool {
-		return slices.ContainsFunc(applied, func(next networkingv1.NetworkPolicy) bool { return next.Name == old.Name })
-	}
-	return append(slices.DeleteFunc(slices.Clone(present), isReplaced), applied...)
 }
 
 // gapIn tries each pair of members that exists at some moment of the rollout.

@@ -27,33 +27,29 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// proposalJSON is a proposal for programs.
-type proposalJSON struct {
+// summary is what programs get of a proposal as it is.
+type summary struct {
 	Namespace     string             `json:"namespace"`
 	Name          string             `json:"name"`
 	Blocked       bool               `json:"blocked"`
-	Unguarded     bool               `json:"unguarded,omitempty"`
+	Unguarded     bool               `json:"unguarded,omitempty"` // it lacks the label, before and after the apply
 	Changes       []revisions.Change `json:"changes"`
-	PodsToReplace []string           `json:"podsToReplace"`
+	PodsToReplace []string           `json:"podsToReplace"` // in this order
 	LeaderMoves   *int               `json:"leaderMoves,omitempty"`
-	Findings      []check.GateJSON   `json:"findings"`
-	Waived        []check.GateJSON   `json:"waived,omitempty"`
 	Notes         []string           `json:"notes,omitempty"`
-	Warnings      []string           `json:"warnings,omitempty"`
+	Warnings      []string           `json:"warnings,omitempty"` // also among Notes
+}
+
+type proposalJSON struct {
+	summary
+	Findings []check.GateJSON `json:"findings"`
+	Waived   []check.GateJSON `json:"waived,omitempty"`
 }
 
 // proposal is what would happen to one StatefulSet if the files were applied.
 type proposal struct {
-	Namespace, Name string
-	Blocked         bool
-	Unguarded       bool // it lacks the label, before and after the apply
-	Changes         []revisions.Change
-	PodsToReplace   []string // in this order
-	LeaderMoves     *int
-	Findings        []finding
-	Waived          []finding
-	Notes           []string
-	Warnings        []string // also among Notes
+	summary
+	Findings, Waived []finding
 
 	basis basis
 
@@ -90,10 +86,8 @@ const (
 type finding = check.Finding
 
 func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
-	return proposal{
-		Namespace: set.Namespace, Name: set.Name, basis: basis,
-		Changes: []revisions.Change{}, PodsToReplace: []string{}, // not nil, because JSON would show null
-	}
+	// The lists are not nil, because JSON would show null.
+	return proposal{basis: basis, summary: summary{Namespace: set.Namespace, Name: set.Name, Changes: []revisions.Change{}, PodsToReplace: []string{}}}
 }
 
 func (p *proposal) warn(text string) {
@@ -127,10 +121,7 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
-		found, waived := check.AsGateJSON("", p.Findings), check.AsGateJSON("", p.Waived)
-		forPrograms = append(forPrograms, proposalJSON{
-			p.Namespace, p.Name, p.Blocked, p.Unguarded, p.Changes, p.PodsToReplace, p.LeaderMoves, found, waived, p.Notes, p.Warnings,
-		})
+		forPrograms = append(forPrograms, proposalJSON{p.summary, check.AsGateJSON("", p.Findings), check.AsGateJSON("", p.Waived)})
 	}
 	if err := c.Print(forPrograms, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
 		return err

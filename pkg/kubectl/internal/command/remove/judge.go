@@ -33,10 +33,10 @@ type removeFacts struct {
 // newRemoveFacts finds the outdated pods and the first pod that is not Ready. If the StatefulSet were
 // unlocked now, Kubernetes would replace all outdated pods without the checks of etcdroll.
 func newRemoveFacts(live *evidence.LiveSet) removeFacts {
-	f := removeFacts{set: live.Set, observed: observe.Read(live.Set, live.Pod, live.Now()), flags: live.Cluster.Flags}
+	f := removeFacts{set: live.Set, observed: observe.Read(live.Set, live.Pods.Named, live.Now()), flags: live.Cluster.Flags}
 	for i := range f.observed.Set.Replicas { // f.observed.Pods lacks the pods of a StatefulSet that is too large for etcdroll
 		name := f.observed.Set.PodName(i)
-		pod := observe.Pod(live.Pod(name), live.Set.UID)
+		pod := observe.Pod(live.Pods[name], live.Set.UID)
 		if !pod.Usable() && f.notReady == "" {
 			f.notReady = name
 		}

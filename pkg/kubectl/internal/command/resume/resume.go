@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
@@ -89,17 +87,7 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 		lines = append(lines, forgetsDoubt(set))
 	}
 	next := predictNext(ctx, cluster, name, changes) // before the write, because etcdroll reacts to it at once
-	return goOn(ctx, c, cluster, set, changes, append(lines, "next: "+terminal.OneLine(next))...)
-}
-
-// goOn writes the annotations. It then prints the lines, and names each pod that stays because of its claim.
-func goOn(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set *appsv1.StatefulSet, changes map[string]any, lines ...string) error {
-	lines = append(lines, check.Lines(c.Style(), cluster.Flags, evidence.CheckClaims(ctx, cluster, set, true)...)...)
-	if err := cluster.Annotate(ctx, set, changes); err != nil {
-		return err
-	}
-	c.PrintLines(lines)
-	return nil
+	return evidence.GoOn(ctx, c, cluster, set, changes, append(lines, "next: "+terminal.OneLine(next))...)
 }
 
 // resumeChanges returns the annotations to change, and what to print about them.

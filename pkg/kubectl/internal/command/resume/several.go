@@ -21,7 +21,7 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 	s := render.Of(cluster, evidence.OfSet(cluster, set))
 	if s.Observed.Paused {
 		done := set.Namespace + "/" + name + " is no longer paused"
-		if err := goOn(ctx, c, cluster, set, map[string]any{keys.AnnotationPaused: nil}, done); err != nil {
+		if err := evidence.GoOn(ctx, c, cluster, set, map[string]any{keys.AnnotationPaused: nil}, done); err != nil {
 			return err
 		}
 	}
