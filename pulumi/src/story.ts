@@ -1,4 +1,4 @@
-// The words of pkg/kubectl/internal/report/story.go. A test compares them on the transcripts of the plugin.
+// The words of pkg/kubectl/internal/render/story.go. A test compares them on the transcripts of the plugin.
 import { Rollout } from "./record";
 
 /** One line in the story of a rollout. */

@@ -20,9 +20,9 @@ var procedureFiles = []string{
 	"pkg/kubectl/internal/install/revert.go",
 	"pkg/kubectl/internal/command/replace/command.go",
 	"pkg/kubectl/internal/command/replace/refusal.go",
-	"pkg/kubectl/internal/report/after_replacement.go",
-	"pkg/kubectl/internal/report/flag_commands.go",
-	"pkg/kubectl/internal/report/pinned.go",
+	"pkg/kubectl/internal/situation/after_replacement.go",
+	"pkg/kubectl/internal/situation/flag_commands.go",
+	"pkg/kubectl/internal/situation/pinned.go",
 }
 
 // harmless has the words that only look risky, by file.

@@ -40,9 +40,10 @@ var layers = [][]string{
 
 	{plugin + "terminal", plugin + "reach", plugin + "netpolicy"},
 	{plugin + "plugin"},
-	{plugin + "check", plugin + "findings", plugin + "manifest", plugin + "revisions", plugin + "volumes"},
+	{plugin + "check", plugin + "manifest", plugin + "revisions", plugin + "volumes"},
 	{plugin + "install", plugin + "offline"},
-	{plugin + "report"},
+	{plugin + "situation"},
+	{plugin + "evidence", plugin + "render"},
 	{plugin + "past"},
 	{commands},
 	{"pkg/kubectl"},

@@ -266,7 +266,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/kubectl/internal/command/replace.facts.contradictsNote", First: `return false`},
 		TestPackage: "./pkg/kubectl", Test: "TestTheClaimOfAListedVoterStays"},
 	{Case: "ET-16", Rule: "A member of an unmanaged StatefulSet is replaced only under the lock.",
-		Edit:        Edit{Func: "pkg/kubectl/internal/report.MissingLock", First: `return nil`},
+		Edit:        Edit{Func: "pkg/kubectl/internal/situation.MissingLock", First: `return nil`},
 		TestPackage: "./pkg/kubectl", Test: "TestAnUnmanagedSetMustBeLockedForAReplacement"},
 	{Case: "ET-16", Rule: "replace-member leaves an operator's StatefulSet alone.",
 		Edit:        Edit{Func: "pkg/kubectl/internal/command/replace.facts.checkStatefulSet", First: `return nil`},

@@ -19,20 +19,15 @@ const (
 	LivenessNeedsQuorum  snapshot.Code = "LivenessNeedsQuorum"
 )
 
-// ProbeFinding is about one probe of etcd's container.
-type ProbeFinding struct {
-	Finding
-	Probe string // its field, such as livenessProbe
-}
-
 // Probes reports probes that do not notice a broken member, or that hold back a healthy one because others are down.
-func Probes(m podspec.Member, clientPort int) (list []ProbeFinding) {
+// The key of a finding is the field of its probe, such as livenessProbe.
+func Probes(m podspec.Member, clientPort int) (list []Finding) {
 	etcd, set := m.Etcd.Container, plugin.ReadSet(m.Set)
 	if etcd == nil {
 		return nil
 	}
 	warn := func(code snapshot.Code, probe, what, remedy string) {
-		list = append(list, ProbeFinding{Finding{Severity: Warn, Code: code, What: what, Remedy: remedy}, probe})
+		list = append(list, Finding{Severity: Warn, Code: code, Key: probe, What: what, Remedy: remedy})
 	}
 	if etcd.ReadinessProbe == nil {
 		warn(NoReadinessProbe, "readinessProbe", "container "+etcd.Name+" has no readinessProbe, so its pod is Ready before etcd answers",

@@ -8,7 +8,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 )
@@ -74,7 +73,6 @@ type Status struct {
 	Step     *situation.Step  `json:"step,omitempty"`
 	Job      *jobStatus       `json:"job,omitempty"`
 	Members  []memberStatus   `json:"members,omitempty"`
-	Gates    []failedGate     `json:"blockedBy,omitempty"`
 	Findings []check.GateJSON `json:"findings,omitempty"`
 	Warnings []string         `json:"warnings,omitempty"` // about the template; they refuse nothing
 	Notes    []string         `json:"notes,omitempty"`
@@ -82,15 +80,6 @@ type Status struct {
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
 	SharedNode *check.Finding `json:"sharedNode,omitempty"` // one node holds the quorum
-}
-
-// failedGate is a gate that prevents the next step.
-type failedGate struct {
-	Name      string `json:"gate"`
-	Measured  string `json:"measured,omitempty"`
-	Threshold string `json:"threshold,omitempty"`
-
-	CanBeOverridden bool `json:"canBeOverridden"` // by a person
 }
 
 // fault is a diagnosis.Finding with a command that can be pasted.
@@ -124,7 +113,7 @@ func (s View) JSON() Status {
 		Replicas: set.Replicas, Updated: s.Updated, Ready: s.Ready, Partition: set.Partition, Lock: lockOf(set),
 		CurrentRevision: set.CurrentRevision, UpdateRevision: set.UpdateRevision, Release: o.Release, Changes: s.Changes,
 		DeletedPodGets: s.DeletedPodGets(), Sequence: o.Record.Seq, Step: s.Step, Members: membersOf(o),
-		Gates: s.failedGates(), Findings: check.AsGateJSON(s.Flags, s.Findings),
+		Findings: check.AsGateJSON(s.Flags, s.Findings),
 		Warnings: lookup.Map(s.Warnings, s.Warning), Notes: lookup.Map(s.Notes, s.Flags.Advice),
 	}
 	for _, f := range s.Faults {
@@ -160,18 +149,4 @@ func lockOf(set snapshot.Set) string {
 		return "open"
 	}
 	return "locked"
-}
-
-// failedGates also has those that follow from another. If the members were not asked, it has the names that the function has found.
-func (s View) failedGates() (list []failedGate) {
-	switch {
-	case !s.StandsAtGates():
-	case s.Forecast != nil:
-		for _, f := range lookup.Where(s.Forecast.Verdict.Objections(), func(f guard.Finding) bool { return !f.BecauseUnreachable }) {
-			list = append(list, failedGate{string(f.Gate), f.Measured, f.Threshold, f.Kind == guard.Soft})
-		}
-	case s.Phase != rollout.PhaseHalted:
-		return lookup.Map(s.Observed.Record.BlockedBy, func(name string) failedGate { return failedGate{Name: name} })
-	}
-	return list
 }

@@ -73,10 +73,6 @@ func (s *Situation) addMembers() {
 			s.Down = append(s.Down, terminal.OneLine(o.Set.PodName(i)+" "+why))
 		}
 	}
-	if s.Converged && o.OutOfSpace() { // the function does not look at a converged StatefulSet
-		s.Remedy = spaceAdvice(o)
-		s.Remedy.Text = "etcd has the alarm NOSPACE, and refuses writes. " + s.Remedy.Text
-	}
 	if why := reach.WhyNone(o.Snapshot); why != "" {
 		s.addNote(advice.Say(terminal.OneLine(why)))
 	}

@@ -42,17 +42,12 @@ func (s *Situation) addVerdict() {
 	if !o.Probed {
 		return
 	}
-	if s.Forecast = new(Predict(o)); s.StandsAtGates() {
+	if s.Forecast = new(Predict(o)); s.Objects || s.Phase == rollout.PhaseBlocked || s.Phase == rollout.PhaseHalted {
 		s.Findings = check.OfGates(o, *s.Forecast, s.Report.Problem)
 	}
 	if s.Objects {
 		s.addOpen(o)
 	}
-}
-
-// StandsAtGates says that the gates which fail are of interest, because the rollout stands still.
-func (s Situation) StandsAtGates() bool {
-	return s.Objects || s.Phase == rollout.PhaseBlocked || s.Phase == rollout.PhaseHalted
 }
 
 func (s *Situation) addOpen(o roll.Observed) {

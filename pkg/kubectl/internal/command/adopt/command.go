@@ -1,3 +1,4 @@
+// Package adopt is the command kubectl etcdroll adopt.
 package adopt
 
 import (

@@ -15,7 +15,7 @@ import (
 // restart a healthy member because others are down.
 func checkProbes(facts adoptFacts) (list []check.Finding) {
 	for _, found := range check.Probes(facts.member, facts.observed.Settings.Port) {
-		found.Remedy = facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(found.Probe))
+		found.Remedy = facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(found.Key))
 		switch {
 		case found.Code == check.NoReadinessProbe:
 			found.Remedy = facts.addReadinessProbe()
@@ -23,7 +23,7 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 			found.Remedy += ". If the container waits for other pods, only podManagementPolicy: Parallel helps (" +
 				runbook.Address + "recreate-the-statefulset)"
 		}
-		list = append(list, found.Finding)
+		list = append(list, found)
 	}
 	return list
 }

@@ -1,3 +1,4 @@
+// Package approve is the command kubectl etcdroll approve.
 package approve
 
 import (

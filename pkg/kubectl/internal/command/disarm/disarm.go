@@ -1,3 +1,4 @@
+// Package disarm is the command kubectl etcdroll disarm.
 package disarm
 
 import (

@@ -1,3 +1,4 @@
+// Package doctor is the command kubectl etcdroll doctor.
 package doctor
 
 import (

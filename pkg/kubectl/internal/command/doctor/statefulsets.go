@@ -11,13 +11,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored/ownership"
+	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/terminal"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -148,4 +151,35 @@ func (e *examination) checkWrites(ctx context.Context) []check.Finding {
 		return slices.DeleteFunc(list, func(f check.Finding) bool { return f.Severity == check.Passed })
 	}
 	return list
+}
+
+// checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
+// every cause, such as full nodes.
+func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) (list []check.Finding) {
+	if s, problem, err := e.SettingsOf(ctx, set); problem == nil && err == nil {
+		list = e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s)
+	}
+	return append(list, e.lastRehearsal(set)...)
+}
+
+// lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.
+func (e *examination) lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
+	record := observe.Read(set, nil, e.Clock()).Record
+	var last rollout.Jobs
+	for _, r := range append(record.History, record.Summary()) {
+		if r.Jobs.Begun() {
+			last = r.Jobs
+		}
+	}
+	var what string
+	switch {
+	case last.Skipped != "":
+		what = "was skipped, because " + terminal.OneLine(last.Skipped)
+	case last.Dropped != "" && last.Trial.Stage != rehearsal.StageServed:
+		what = "has not started etcd, because " + terminal.OneLine(last.Dropped)
+	default:
+		return nil
+	}
+	return []check.Finding{{Severity: check.Note, Code: "RehearsalSkipped", Remedy: install.AdmitRehearsals,
+		What: "a rehearsal of " + set.Namespace + "/" + set.Name + " " + what + ". While that lasts, a bad template can stop a member"}}
 }

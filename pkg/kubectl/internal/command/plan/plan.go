@@ -1,3 +1,4 @@
+// Package plan is the command kubectl etcdroll plan.
 package plan
 
 import (

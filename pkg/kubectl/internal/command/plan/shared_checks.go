@@ -30,7 +30,7 @@ func (p *proposal) warnOfProbes(ctx context.Context, c change, clientPort int) {
 	}
 	old := check.Probes(before, oldPort)
 	for _, found := range check.Probes(after, clientPort) {
-		if !slices.ContainsFunc(old, func(f check.ProbeFinding) bool { return f.Code == found.Code && f.Probe == found.Probe }) {
+		if !slices.ContainsFunc(old, func(f finding) bool { return f.Code == found.Code && f.Key == found.Key }) {
 			p.warn(found.What + ": " + found.Remedy)
 		}
 	}

@@ -1,3 +1,4 @@
+// Package remove is the command kubectl etcdroll remove.
 package remove
 
 import (

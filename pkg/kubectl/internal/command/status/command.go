@@ -1,3 +1,4 @@
+// Package status is the command kubectl etcdroll status.
 package status
 
 import (

@@ -1,2 +1,0 @@
-// Package adopt is the command kubectl etcdroll adopt.
-package adopt

@@ -1,2 +1,0 @@
-// Package approve is the command kubectl etcdroll approve.
-package approve

@@ -1,2 +1,0 @@
-// Package disarm is the command kubectl etcdroll disarm.
-package disarm

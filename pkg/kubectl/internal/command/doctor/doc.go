@@ -1,2 +1,0 @@
-// Package doctor is the command kubectl etcdroll doctor.
-package doctor

@@ -1,2 +1,0 @@
-// Package plan is the command kubectl etcdroll plan.
-package plan

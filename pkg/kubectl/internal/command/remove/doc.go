@@ -1,2 +1,0 @@
-// Package remove is the command kubectl etcdroll remove.
-package remove

@@ -1,2 +1,0 @@
-// Package status is the command kubectl etcdroll status.
-package status
