@@ -32,6 +32,9 @@ func TestTheCommandOfARefusedDrainKeepsTheContext(t *testing.T) {
 		for _, run := range []string{"status etcd --context=prod", "status -o wide --context=prod", "doctor --context=prod"} {
 			cluster := clusterWithEtcdroll(newStatefulSet(markConverged, refuse))
 			_, text := cluster.run(t, strings.Fields(run)...)
+			if strings.HasPrefix(run, "status etcd") && !strings.Contains(cluster.out.String(), why[strings.LastIndex(why, " "):]) {
+				t.Errorf("%s drops the way out:\n%s", run, cluster.out.String())
+			}
 			for line := range strings.Lines(cluster.out.String() + text) {
 				if strings.Count(line, "run: kubectl") > strings.Count(line, "--context") {
 					t.Errorf("%s prints: %s", run, line)

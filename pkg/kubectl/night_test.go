@@ -61,7 +61,7 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 	} {
 		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
 		if s.Health.State != test.health || !strings.Contains(s.JSON().Advice, test.advice) || test.advice == "" && s.JSON().Advice != "" {
-			t.Errorf("%s: %s; %s; %s", name, s.Health, s.Cause, s.JSON().Advice)
+			t.Errorf("%s: %s; %s; %s", name, s.Health, s.JSON().Cause, s.JSON().Advice)
 		}
 	}
 }
