@@ -141,5 +141,5 @@ func (r Record) UnguardedSince(earlier Record) []UnguardedRestart {
 // IsWorthASummary says that something has happened in this rollout. That of a new StatefulSet has no Target until
 // Kubernetes has written a status.
 func (r Record) IsWorthASummary() bool {
-	return r.Target != "" && len(r.Pods)+len(r.Stops)+len(r.Unguarded)+len(r.Replaced) > 0
+	return r.Target != "" && (r.Jobs.Begun() || len(r.Pods)+len(r.Stops)+len(r.Unguarded)+len(r.Replaced) > 0)
 }

@@ -115,6 +115,26 @@ func TestTheLogOfAWatchNamesALeaderlessMember(t *testing.T) {
 	})
 }
 
+func TestTheWatchOfAListNamesTheCauseAndSaysWhenItIsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterWithEtcdroll(newStatefulSet(markConverged))
+		become := func(set *appsv1.StatefulSet, pod *corev1.Pod) {
+			if err := c.client.Tracker().Update(podsResource, pod, "db"); err != nil {
+				t.Error(err)
+			}
+			c.updateStatefulSet(t, set)
+		}
+		time.AfterFunc(10*time.Second, func() { become(newStatefulSet(markHalted), newPod(2, newRevision, imageMissing)) })
+		time.AfterFunc(40*time.Second, func() { become(newStatefulSet(markConverged), newPod(2, oldRevision)) })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		runCLI(ctx, c.cli(), "status", "--watch")
+		if log := c.out.String(); !regexp.MustCompile(`(?s)Converged.*ErrImagePull.*Converged`).MatchString(log) {
+			t.Error(log)
+		}
+	})
+}
+
 func TestAWatchSaysForHowLongEtcdrollIsNotRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		changed := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = newRevision })

@@ -116,7 +116,11 @@ func TestARehearsalWithoutANodeShowsTheZoneOfTheMembersVolume(t *testing.T) {
 			t.Error(out)
 		}
 		wantOnce(t, out, "east-1b", "pool=new", "memory 8Gi", "Insufficient memory")
-		wantOnce(t, outputOf(t, c, "wait", "etcd", "--timeout=0"), "east-1b", "Insufficient memory")
+		waited := outputOf(t, c, "wait", "etcd", "--timeout=0")
+		wantOnce(t, waited, "east-1b", "Insufficient memory")
+		if name == "waiting" {
+			wantOnce(t, waited, "correct the template")
+		}
 	}
 }
 

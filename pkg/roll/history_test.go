@@ -136,3 +136,11 @@ func TestAStopNeverEndsBeforeItHasBegun(t *testing.T) {
 		t.Errorf("%+v", stop)
 	}
 }
+
+// The rehearsal finds no node, and a person reverts the template before it has given up.
+func TestTheHistoryKeepsARolloutThatWasGivenUpDuringItsRehearsal(t *testing.T) {
+	o := with(jobSeen(with(outdated(3), rehearse)), later(time.Minute), newTemplate(oldRev))
+	if h := afterStep(o).Record.History; len(h) == 0 || h[0].Target != newRev || !h[0].Superseded {
+		t.Errorf("%+v", h)
+	}
+}

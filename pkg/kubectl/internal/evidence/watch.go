@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// RedrawEvery keeps the durations on a screen current.
-	RedrawEvery = time.Second
-	// Some changes of a pod do not change its StatefulSet, such as the reason why a
+	// redrawEvery keeps the durations on a screen current.
+	redrawEvery = time.Second
+	// RereadEvery is for the changes of a pod that do not change its StatefulSet, such as the reason why a
 	// container waits.
-	rereadEvery = 5 * time.Second
+	RereadEvery = 5 * time.Second
 	// RecheckEvery is for the installation, whose check costs several requests and calls the admission webhooks.
 	RecheckEvery = 20 * time.Second
 )
@@ -34,8 +34,8 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(situat
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	var evidence atomic.Pointer[situation.Evidence]
 	go keepAsking(ctx, c, name, &evidence, newAddresses, answers)
-	redraw := time.Tick(RedrawEvery)
-	reread := time.Tick(rereadEvery)
+	redraw := time.Tick(redrawEvery)
+	reread := time.Tick(RereadEvery)
 	recheck := time.Tick(RecheckEvery)
 	key := ""
 	for {

@@ -170,7 +170,8 @@ func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.Sta
 		}
 		names := namesIn(managed)
 		if len(names) != 1 {
-			return nil, nil, fmt.Errorf("name a StatefulSet: this command finds %d managed ones in namespace %s %v", len(names), cluster.Namespace, names)
+			found := fmt.Sprintf("name a StatefulSet: this command finds %d managed ones in namespace %s", len(names), cluster.Namespace)
+			return nil, nil, errors.New(safetext.WithDetail(found, strings.Join(names, ", ")))
 		}
 		name = names[0]
 	}

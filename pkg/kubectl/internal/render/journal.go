@@ -57,6 +57,8 @@ func (j *Journal) News(s View) []Told {
 		if j.isNew("state", state) && !s.Cause.Exists() {
 			lines = append(lines, Told{At: s.Observed.Now, Text: state})
 		}
+	} else {
+		delete(j.last, "state") // after the story, even the same state is news
 	}
 	lines = append(lines, j.Present(s)...)
 	nothingIsKnown := !s.Observed.Probed && s.Ready == s.Observed.Set.Replicas

@@ -61,12 +61,8 @@ func (l List) Between(from, to string) (texts []string) {
 		if repository := c.From[:strings.LastIndex(c.From, ":")+1]; strings.HasSuffix(c.Field, ".image") && strings.HasPrefix(c.To, repository) {
 			c.From, c.To = c.From[len(repository):], c.To[len(repository):]
 		}
-		c.Field = obviousPart.ReplaceAllString(c.Field, "$1")
-		if c.showsAValue() {
-			texts = append(texts, strings.Replace(c.String(), ": ", " ", 1))
-		} else {
-			texts = append(texts, strings.TrimSuffix(c.Field, ".value"))
-		}
+		c.Field = strings.TrimSuffix(obviousPart.ReplaceAllString(c.Field, "$1"), ".value")
+		texts = append(texts, strings.Replace(c.String(), c.Field+": ", c.Field+" ", 1))
 	}
 	return texts
 }

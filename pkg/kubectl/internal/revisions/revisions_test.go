@@ -16,4 +16,8 @@ func TestAChangeIsShortAndShowsNoValueOfAVariable(t *testing.T) {
 	if got := list.Between("old", "new"); !slices.Equal(got, []string{"--name a -> b", "env[PW]", "image a -> b"}) || list.Between("gone", "new") != nil {
 		t.Errorf("%q", got)
 	}
+	list["new"].Template.Spec.Containers[0].Env = nil
+	if got := list.Between("old", "new"); !slices.Contains(got, "env[PW] (removed)") {
+		t.Errorf("%q", got)
+	}
 }

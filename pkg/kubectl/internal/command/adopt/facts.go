@@ -73,9 +73,10 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		observer.Assumed = &etcd.Reading{}
 	}
 	observed, _, err := observer.Measure(ctx, target)
+	used := api.usedObjects // a second look would note them again
 	var notes []check.Finding
-	if err == nil && !fromManifest && len(observed.Outdated()) > 0 {
-		notes, err = addViewOfFunction(ctx, c, observer, observed, slices.Clone(api.secrets))
+	if err == nil && !fromManifest {
+		notes, err = addViewOfFunction(ctx, c, observer, observed, used.secrets)
 	}
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
@@ -87,7 +88,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		}
 	}
 	return adoptFacts{
-		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: api.usedObjects,
+		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: used,
 		options: o, flags: o.ClusterFlags(), configMap: configMap, configText: configText, configIsChosen: o.configMap != "" || o.configFile != "",
 		fromManifest: fromManifest, member: podspec.MemberOf(set, 0, api.configMaps), services: plugin.ServicesIn(ctx, c.API, set.Namespace),
 	}, nil

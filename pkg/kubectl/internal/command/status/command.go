@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/situation"
 )
 
 // statusOptions are the argument and the flags of kubectl etcdroll status.
@@ -78,16 +80,8 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 	if err != nil {
 		return err
 	}
-	sets := make([]render.View, len(list.Items))
-	// After Ctrl-C the requests fail at once, but each row must still be filled.
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), 16, len(sets), func(i int) {
-		set := &list.Items[i]
-		s := evidence.OfSet(c, set)
-		if len(sets) <= askAllUpTo || !s.Converged || s.IsDegraded() {
-			s = evidence.ForList(ctx, c.In(set.Namespace), set)
-		}
-		sets[i] = render.Of(c, s)
-	})
+	all := lookup.Map(list.Items, func(set appsv1.StatefulSet) *appsv1.StatefulSet { return &set })
+	sets := rows(ctx, c, all, len(all) <= askAllUpTo, evidence.ForList)
 	if o.Structured() {
 		return o.Encode(map[string]any{"items": append([]render.Status{}, lookup.Map(sets, render.View.JSON)...)})
 	}
@@ -97,6 +91,22 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 	}
 	o.PrintLines(render.Table(sets, o.Style(), o.allNamespaces, o.Wide()))
 	return nil
+}
+
+// rows looks closer at each StatefulSet that shows a rollout or a fault, or at all of them.
+func rows(ctx context.Context, c *plugin.Cluster, sets []*appsv1.StatefulSet, atAll bool,
+	look func(context.Context, *plugin.Cluster, *appsv1.StatefulSet) situation.Situation,
+) []render.View {
+	views := make([]render.View, len(sets))
+	// After Ctrl-C the requests fail at once, but each row must still be filled.
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), 16, len(sets), func(i int) {
+		s := evidence.OfSet(c, sets[i])
+		if atAll || !s.Converged || s.IsDegraded() {
+			s = look(ctx, c.In(sets[i].Namespace), sets[i])
+		}
+		views[i] = render.Of(c, s)
+	})
+	return views
 }
 
 // askAllUpTo keeps a long list quick. Beyond it, only the StatefulSets that show a rollout or a fault cost requests.

@@ -2,13 +2,13 @@ package status
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/render"
@@ -31,16 +31,21 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 }
 
 // watchAll shows the table of all managed StatefulSets again after each change of one of them,
-// and at least once a second.
+// and every few seconds.
 func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 	watch := plugin.WatchSets(ctx, c, metav1.ListOptions{LabelSelector: keys.ManagedSelector})
 	printer := o.changePrinter()
-	redraw := time.Tick(evidence.RedrawEvery)
+	reread := time.Tick(evidence.RereadEvery)
+	var comparisons sync.Map
+	withPods := func(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) situation.Situation {
+		compared, _ := comparisons.LoadOrStore(set.Namespace+"/"+set.Name, &evidence.Comparison{})
+		return evidence.WithPods(ctx, c, set, compared.(*evidence.Comparison))
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-redraw:
+		case <-reread:
 		case <-watch.Changed:
 		}
 		sets, listed := watch.List()
@@ -51,7 +56,10 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 		if !listed {
 			continue
 		}
-		list := lookup.Map(sets, func(set *appsv1.StatefulSet) render.View { return render.Of(c, evidence.OfSet(c, set)) })
+		list := rows(ctx, c, sets, false, withPods)
+		if ctx.Err() != nil {
+			return nil
+		}
 		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(c.Namespace)}
 		if len(list) > 0 {
 			lines = render.Table(list, o.Style(), o.allNamespaces, o.Wide())

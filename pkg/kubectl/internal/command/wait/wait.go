@@ -233,6 +233,9 @@ func (w *waiter) unfinished(what string) error {
 	case s.Accepted != nil:
 		p.Advice = append(p.Advice, advice.Say("The template has passed. If that is enough for a pipeline, add --for=accepted."))
 	case s.Phase == rollout.PhaseRolling:
+		if s.Reason == rollout.ReasonRehearsing && len(s.Evidence.JobPods) > 0 {
+			patience[1] = advice.Say("If no node can ever fit the pod of the rehearsal, correct the template or revert it.")
+		}
 		p.Code, p.Evidence, p.Advice = "", []string{s.Awaited()}, patience
 	case s.Reason == "":
 		p.Advice = append(p.Advice, advice.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
