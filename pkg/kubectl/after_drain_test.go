@@ -3,6 +3,8 @@ package kubectl
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -48,6 +50,24 @@ func TestADrainIsNoRollout(t *testing.T) {
 	if !golden.Matches(t, "", shown) {
 		t.Error(shown)
 	}
+}
+
+func TestAWatchEndsADrainWithItsStateAndRepeatsNoRollout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterWithEtcdroll(newStatefulSet(markConverged))
+		rolledOut := func(set *appsv1.StatefulSet) {
+			record := set.Annotations[keys.AnnotationRollout]
+			drained(set)
+			set.Annotations[keys.AnnotationRollout] = record
+		}
+		for i, set := range []*appsv1.StatefulSet{newStatefulSet(markConverged, rolledOut), newStatefulSet(drained), newStatefulSet(markConverged, rolledOut)} {
+			time.AfterFunc(time.Duration(i+1)*10*time.Second, func() { c.updateStatefulSet(t, set) })
+		}
+		_, after, isTold := strings.Cut(watchForAMinute(t, c), "is being evicted")
+		if !isTold || !strings.Contains(after, "Converged") || strings.Contains(after, "no pod needs a restart") {
+			t.Error(c.out.String())
+		}
+	})
 }
 
 func TestTheJSONOfTheHistoryListsNoDrainAsARollout(t *testing.T) {

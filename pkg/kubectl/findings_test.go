@@ -100,6 +100,23 @@ func said(t *testing.T, c *testCluster, line string) (int, string) {
 	return code, strings.Join(strings.Fields(c.out.String()+" "+c.errOut.String()+" "+failure), " ")
 }
 
+// The next rollout checks the members' certificates only if the function may read them.
+func TestAdoptNamesASecretOfTheMembersBeforeAnyRollout(t *testing.T) {
+	set := newStatefulSet(markConverged, func(set *appsv1.StatefulSet) {
+		spec := &set.Spec.Template.Spec
+		spec.Volumes = []corev1.Volume{{Name: "tls", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "peers"}}}}
+		c := &spec.Containers[0]
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "tls", MountPath: "/tls"})
+		c.Args = append(c.Args, "--listen-peer-urls=https://0.0.0.0:2380", "--peer-client-cert-auth",
+			"--peer-trusted-ca-file=/tls/ca.crt", "--peer-cert-file=/tls/tls.crt", "--peer-key-file=/tls/tls.key")
+	})
+	c := clusterWithEtcdroll(set, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "peers"}})
+	setRollFnRights(c, denied)
+	if _, text := said(t, c, "adopt etcd"); !strings.Contains(text, "may not read Secret peers") {
+		t.Error(text)
+	}
+}
+
 func TestAMissingPermissionHidesNoRefusal(t *testing.T) {
 	c := clusterGettingMutualTLS(withProbesOnTheClientPort)
 	decideWithoutSecrets(t, c)

@@ -29,7 +29,7 @@ const (
 type Narrator struct {
 	began, lastLine, faultSince time.Time
 
-	// rollout names the one that is being told, and oldRollout one that had ended before the first look.
+	// rollout names the one that is being told, and oldRollout the last one that had ended before it or the first look.
 	rollout, oldRollout string
 	told                map[string]bool
 
@@ -101,11 +101,11 @@ func (s Story) name() string { return fmt.Sprint(s.Target, " ", s.Started.Unix()
 // Past returns what has happened since the last call. It leaves a stop that lasts to Present or to the caller's error.
 func (n *Narrator) Past(s View) (lines []Told) {
 	story, found := s.story()
+	if last := s.Observed.Record.Last(); last != nil && (n.told == nil || found && !s.Converged) {
+		n.oldRollout = Story{Summary: *last}.name()
+	}
 	if n.told == nil {
 		n.began, n.lastLine, n.told = s.Observed.Now, s.Observed.Now, map[string]bool{}
-		if last := s.Observed.Record.Last(); last != nil {
-			n.oldRollout = Story{Summary: *last}.name()
-		}
 	}
 	if !found || s.Converged && story.name() == n.oldRollout {
 		return nil
