@@ -62,12 +62,12 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 		without.runUntil(without.now + wait)
 		with.runUntil(with.now + wait)
 		for i := range with.replicas {
-			if with.work.restarts != s.ours.work.restarts || !with.alive(i) {
-				continue // a repair does not wait
+			if max(with.work.restarts, without.work.restarts) != s.ours.work.restarts || !with.alive(i) {
+				continue // a repair does not wait, not even that of an earlier change
 			}
-			before, _ := drainOf(without, i)
+			before, alsoWaited := drainOf(without, i)
 			switch after, waited := drainOf(with, i); {
-			case before != "" || !waited:
+			case before != "" || !waited || !alsoWaited:
 			case after == "":
 				compared++
 			case with.mayRefuse(i):

@@ -171,6 +171,7 @@ func (w *world) findsNodeAt(i, revision int) seconds {
 func (w *world) stop(i int, by cause) {
 	if w.alive(i) {
 		w.judgeStop(i, by)
+		w.slots[i].deleted = w.now
 		w.slots[i].gone = max(w.now, w.slots[i].nodeAway.until) + stopTakes
 		w.fates[i].goneAt = w.slots[i].gone
 		w.changed()

@@ -68,6 +68,9 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 			} else if w.runs(i) {
 				seen.Started, seen.FirstRun = p.starts.time(), true
 			}
+			if seen.Terminating {
+				seen.StopsBy = p.deleted.time().Add(gracePeriod)
+			}
 			seen.NodeSilent = w.during(p.nodeAway)
 			seen.CouldStart = pick(w.now < p.scheduled, p.created, max(p.scheduled, p.restarted)).time()
 			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
@@ -85,10 +88,12 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 	return o
 }
 
+const gracePeriod = 30 * time.Second
+
 func (w *world) observeTemplate(revision int) snapshot.Template {
 	t := w.templates[revision]
 	return snapshot.Template{
-		Data: snapshot.Persistent, Grace: 30 * time.Second, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
+		Data: snapshot.Persistent, Grace: gracePeriod, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
 		Placement: strconv.Itoa(t.placement),
 	}
 }

@@ -73,7 +73,7 @@ const nowhere = -1
 type pod struct {
 	uid, revision                 int
 	created, scheduled, starts    seconds
-	gone                          seconds // when its termination ends; 0 unless it terminates
+	deleted, gone                 seconds // when its termination begins and ends; 0 unless it terminates
 	restarted                     seconds // when etcd was last started again in this pod, or its node came back
 	readyChanged                  seconds
 	exists, ready, cutOff, hasRun bool
