@@ -231,7 +231,7 @@ test-chaos: nodes-programs # Remove the safety rules from etcdroll one by one; m
 	go run ./test/chaos -without $(or $(WITHOUT),all) -rounds $(or $(ROUNDS),6) -seed $(or $(SEED),1) -parallel $(or $(PARALLEL),3)
 
 .PHONY: bench
-bench: nodes-programs # Good and bad days under load, with etcdroll and without; writes docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
+bench: nodes-programs knative-manifests # Good and bad days under load, with etcdroll and without; writes docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
 	go run ./test/bench -runs $(or $(RUNS),3) $(if $(CONTINUE),-continue)
 
 .PHONY: bench-drains

@@ -16,6 +16,7 @@ var answers = []struct {
 }{
 	{"machine", machinesText},
 	{"bad days", headlineTable},
+	{"drains", drainsTable},
 	{"clients", clientsTable},
 	{"serial clients", serialTable},
 	{"faulty members", faultsTable},

@@ -67,20 +67,23 @@ func TestEtcdrollMustMeetEachTarget(t *testing.T) {
 		t.Error(err)
 	}
 	for want, r := range map[string]run{
-		"paused for 1.21 s":            {Row: plain.Row, Pause: 1.21},
-		"1 lost watch events":          {Row: plain.Row, LostWatchEvents: 1},
-		"1 lost leases":                {Row: plain.Row, LostLeases: 1},
-		"1 unplanned elections":        {Row: plain.Row, Elections: 1},
-		"1 leader moves too many":      {Row: plain.Row, NeedlessMoves: 1},
-		"the median pause is 0.21 s":   {Row: fastestRow, Pause: 0.21},
-		"3 failed writes for 2 leader": {Row: fastestRow, FailedWrites: 3, Moves: 2},
-		"took 0.762 times as long":     {Row: fastestRow, Took: 61},
-		"down for 0.3 s":               {Row: on(movedData)[0].rows()[1].String(), MemberDown: new(0.3)},
-		"2.0 s without writes":         {Row: on(peerTLS)[0].rows()[1].String(), MemberDown: new(0.0), WithoutWrites: 2},
-		"1 failed writes with":         {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Failed: 1}},
-		"a write took 0.251 s":         {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Slowest: 0.251}},
-		"only 199 writes":              {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Writes: 199}, Took: 1},
-		"replaced 2 pods":              {Row: row{scenarios[3], byDefault}.String(), Replaced: 2},
+		"paused for 1.21 s":              {Row: plain.Row, Pause: 1.21},
+		"1 lost watch events":            {Row: plain.Row, LostWatchEvents: 1},
+		"1 lost leases":                  {Row: plain.Row, LostLeases: 1},
+		"1 unplanned elections":          {Row: plain.Row, Elections: 1},
+		"1 leader moves too many":        {Row: plain.Row, NeedlessMoves: 1},
+		"the median pause is 0.21 s":     {Row: fastestRow, Pause: 0.21},
+		"3 failed writes for 2 leader":   {Row: fastestRow, FailedWrites: 3, Moves: 2},
+		"took 0.762 times as long":       {Row: fastestRow, Took: 61},
+		"down for 0.3 s":                 {Row: on(movedData)[0].rows()[1].String(), MemberDown: new(0.3)},
+		"2.0 s without writes":           {Row: on(peerTLS)[0].rows()[1].String(), MemberDown: new(0.0), WithoutWrites: 2},
+		"1 failed writes with":           {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Failed: 1}},
+		"a write took 0.251 s":           {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Slowest: 0.251}},
+		"only 199 writes":                {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Writes: 199}, Took: 1},
+		"1.5 s without writes":           {Row: on(nodeUpgrade)[0].rows()[1].String(), WithoutWrites: 1.5},
+		"2 unplanned elections":          {Row: on(nodeUpgrade)[0].rows()[3].String(), Elections: 2},
+		"last eviction came after 301 s": {Row: on(nodeUpgrade)[0].rows()[1].String(), LastEviction: 301},
+		"replaced 2 pods":                {Row: row{scenarios[3], byDefault}.String(), Replaced: 2},
 	} {
 		if err := missedTargets(runs{native, r}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

@@ -1,6 +1,8 @@
 package main
 
 import (
+	appsv1 "k8s.io/api/apps/v1"
+
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/lib/upgrade"
 )
@@ -16,6 +18,11 @@ func (d day) prepare(o *upgrade.Options) {
 	switch d {
 	case skippedMinor:
 		o.Version = olderVersion
+	case nodeUpgrade:
+		o.Modify = func(s *appsv1.StatefulSet) {
+			etcdset.OnePodPerNode(s)
+			etcdset.ToImage(slowEtcd)(&s.Spec.Template)
+		}
 	case muchData:
 		o.Megabytes, o.Modify = 2000, etcdset.Template(etcdset.WithFlag("--quota-backend-bytes=4294967296"))
 	}

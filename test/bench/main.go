@@ -13,12 +13,14 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
+	"github.com/etcdroll/etcdroll/test/knative/install"
 )
 
 type options struct {
 	perRow          int
 	resume          bool
 	onlyVerdicts    bool
+	onlyCommands    bool
 	writesPerSecond int
 	docs            string
 }
@@ -29,6 +31,7 @@ func main() {
 	flag.BoolVar(&o.resume, "continue", false, "make only the runs that an interrupted benchmark has not made")
 	flag.IntVar(&o.writesPerSecond, "rate", 20, "writes per second of each client, unless its row has a rate of its own")
 	flag.BoolVar(&o.onlyVerdicts, "verdicts", false, "measure only the time from a mistake to the failed wait, and keep all other runs")
+	flag.BoolVar(&o.onlyCommands, "commands", false, "time only the commands, an eviction and a resume, and keep all other runs")
 	flag.Parse()
 	if err := o.execute(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -52,6 +55,9 @@ func (o options) execute() error {
 	o.docs = filepath.Join(root, "docs")
 	if o.onlyVerdicts {
 		return o.executeVerdicts()
+	}
+	if o.onlyCommands {
+		return o.executeCommands()
 	}
 	var saved runs
 	if o.resume {
@@ -79,7 +85,7 @@ func (o options) execute() error {
 		return err
 	}
 	fmt.Print("\n", table(saved))
-	return errors.Join(missedTargets(saved), o.executeVerdicts())
+	return errors.Join(missedTargets(saved), o.executeVerdicts(), o.executeCommands())
 }
 
 // executeVerdicts has a Kubernetes cluster of its own, in which nothing else runs.
@@ -93,6 +99,24 @@ func (o options) executeVerdicts() error {
 		return errors.New("the verdicts were not measured; to repeat only them: go run ./test/bench -verdicts")
 	}
 	made, err := readVerdicts(o.docs)
+	if err != nil {
+		return err
+	}
+	fmt.Print("\n", made.table())
+	return made.missedTargets()
+}
+
+// executeCommands has a cluster of its own too, because it freezes the controllers.
+func (o options) executeCommands() error {
+	if cluster.Exists() {
+		cluster.RunProgram(func(ctx context.Context, c *cluster.Cluster) error {
+			return (&bench{options: o, Cluster: c}).measureCommands(ctx)
+		})
+	}
+	if cluster.RunInNew(os.Stderr, dnscache.CoreDNS, []string{"-commands"}, append(install.Serving.Programs(), "helm")...) != 0 {
+		return errors.New("the commands were not timed; to repeat only them: go run ./test/bench -commands")
+	}
+	made, err := readTimings(o.docs)
 	if err != nil {
 		return err
 	}

@@ -62,6 +62,11 @@ func (b *bench) measure(ctx context.Context) error {
 	b.rolling = make(chan struct{}, rolloutsAtOnce)
 	errs := []error{b.measureHeadline(ctx, open)}
 	for i, group := range groups(open) {
+		if len(group) > 0 && group[0].day == nodeUpgrade {
+			if err := b.prepareDrains(ctx); err != nil {
+				return errors.Join(append(errs, fmt.Errorf("prepare the drains: %w", err))...)
+			}
+		}
 		errs = append(errs, b.sideBySide(ctx, fmt.Sprintf("group%d-", i), group))
 	}
 	return errors.Join(errs...)
@@ -81,13 +86,16 @@ func (b *bench) prepare(ctx context.Context) error {
 }
 
 // groups returns the rows that share the machine. A row with the recommended template has it alone, because the
-// start of a neighbour's pod causes longer pauses than its target allows. The two rows of the late nodes share it,
-// and come last, because the nodes keep running.
+// start of a neighbour's pod causes longer pauses than its target allows. So has a drain, which takes whole nodes.
+// The drains and the late nodes come last, because their nodes keep running.
 func groups(rows []row) (alone [][]row) {
 	var good, bad, nodes []row
+	var drains [][]row
 	for _, r := range rows {
 		switch {
 		case r.day.inHeadline():
+		case r.day == nodeUpgrade:
+			drains = append(drains, []row{r})
 		case r.day == lateNode:
 			nodes = append(nodes, r)
 		case r.day.bad():
@@ -98,7 +106,7 @@ func groups(rows []row) (alone [][]row) {
 			good = append(good, r)
 		}
 	}
-	return append(alone, good, bad, nodes)
+	return slices.Concat(alone, [][]row{good, bad}, drains, [][]row{nodes})
 }
 
 // install installs etcdroll as a user does.
@@ -106,11 +114,16 @@ func (b *bench) install(ctx context.Context) error {
 	if err := product.LoadImages(ctx, b.Cluster); err != nil {
 		return err
 	}
+	return b.installChart(ctx, "")
+}
+
+func (b *bench) installChart(ctx context.Context, flags string) error {
 	helm, err := cluster.BuildProgram(ctx, "helm")
 	if err != nil {
 		return err
 	}
-	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --namespace "+namespace); err != nil {
+	command := helm + " upgrade --install etcdroll deploy/charts/etcdroll --create-namespace --wait --namespace " + namespace + " " + flags
+	if out, err := b.Shell(ctx, command); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	return nil
@@ -192,7 +205,8 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
-		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown)), Restarts: restartsOf(m.Report)}
+		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown)), Restarts: restartsOf(m.Report),
+		LastEviction: seconds(m.LastEviction)}
 	if m.Took == 0 && row.day.bad() {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}

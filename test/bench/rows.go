@@ -27,6 +27,8 @@ const (
 	peerTLS        day = "peer TLS switched on"
 	healthyUpgrade day = "a healthy upgrade"
 
+	nodeUpgrade day = "three nodes are drained at once"
+
 	muchData    day = "2 GB of data, 200 writes a second"
 	leaderMoves day = "30 leader moves"
 )
@@ -61,7 +63,7 @@ func (s scenario) String() string {
 }
 
 // scenarios are in the order of the table.
-var scenarios = slices.Concat(on(healthy), []scenario{{healthy, dnscache.AddOn}}, on(cutOff, crashes, lateNode, leaderMoves, muchData), on(headline...))
+var scenarios = slices.Concat(on(healthy), []scenario{{healthy, dnscache.AddOn}}, on(cutOff, crashes, lateNode, leaderMoves, muchData, nodeUpgrade), on(headline...))
 
 // row is a row of the table.
 type row struct {
@@ -103,6 +105,8 @@ func (s scenario) rows() []row {
 		return []row{{s, tuned}, {s, byDefault}}
 	case crashes:
 		return []row{{s, upgrade.Tuned}, {s, byDefault}}
+	case nodeUpgrade:
+		return drainRows(s)
 	case lateNode:
 		return []row{{s, unrehearsed}, {s, rehearsed}}
 	}

@@ -35,6 +35,7 @@ type run struct {
 	Took            float64
 	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
 
+	LastEviction   float64      `json:",omitempty"` // of a drain
 	WithoutWrites  float64      `json:",omitempty"`
 	Serial, Recipe upgrade.Felt `json:",omitzero"` // older runs lack them
 	Restarts       []restart    `json:",omitempty"`

@@ -47,6 +47,11 @@ func missedTargets(all runs) error {
 		check(r.Replaced == 0 && *r.MemberDown == 0, "%s: a member was down for %.1f s, and %d pods were replaced", r.Row, *r.MemberDown, r.Replaced)
 		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
 	}
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day == nodeUpgrade })...) {
+		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
+		check(r.Elections == 0, "%s: %d unplanned elections", r.Row, r.Elections)
+		check(r.LastEviction <= maxLastEviction.Seconds(), "%s: the last eviction came after %.0f s", r.Row, r.LastEviction)
+	}
 	for _, r := range all.of(on(leaderMoves)[0].rows()...) {
 		check(float64(r.Recipe.Writes) >= heavyRate*r.Took, "%s: only %d writes in %.0f s with the recipe", r.Row, r.Recipe.Writes, r.Took)
 		check(r.Recipe.Failed == 0, "%s: %d failed writes with the recipe", r.Row, r.Recipe.Failed)

@@ -22,7 +22,20 @@ type Method struct {
 	// LocalProbe gives a native update the probe of the sample, which a member passes without a quorum. Otherwise it
 	// has /readyz. etcdroll always gets the probe of the sample.
 	LocalProbe bool
+	// Probe replaces the readiness probe of any method.
+	Probe Probe
+	// Budget adds a PodDisruptionBudget with maxUnavailable: 1.
+	Budget bool
 }
+
+// Probe is a readiness probe.
+type Probe string
+
+// The two ends of what users have.
+const (
+	NoProbe Probe = "no probe"
+	Readyz  Probe = "`/readyz`"
+)
 
 // The two native rolling updates. Tuned is the strongest peer of etcdroll.
 var (
@@ -37,7 +50,12 @@ const (
 )
 
 func (m Method) String() string {
-	switch {
+	switch probe := m.Probe; {
+	case probe != "":
+		m.Probe = ""
+		return m.String() + ", " + string(probe)
+	case m.Budget:
+		return "a budget alone"
 	case m.Defaults:
 		return "etcdroll"
 	case m.LocalProbe:
@@ -74,7 +92,9 @@ func (m Method) configure(s *appsv1.StatefulSet) {
 	s.Spec.MinReadySeconds = int32(m.MinReady)
 	probe := s.Spec.Template.Spec.Containers[0].ReadinessProbe
 	probe.PeriodSeconds, probe.TimeoutSeconds = int32(ProbePeriod.Seconds()), 1 // Kubernetes' default timeout
-	if !m.Etcdroll && !m.LocalProbe {
+	if m.Probe == NoProbe {
+		s.Spec.Template.Spec.Containers[0].ReadinessProbe = nil
+	} else if m.Probe == Readyz || !m.Etcdroll && !m.LocalProbe {
 		probe.HTTPGet.Path = "/readyz"
 	}
 	if m.Recommended {

@@ -52,6 +52,9 @@ type Rollout struct {
 	Leader          int // index of the leader at the start; pod 2 is replaced first
 	WritesPerSecond int // of each client
 
+	// Drain takes the place of Change. It gets the nodes of the members.
+	Drain func(ctx context.Context, nodes []string) error
+
 	// Disturb begins a fault before the clients connect. It can be nil. The context ends with the measurement.
 	Disturb func(context.Context, *observer.Observer) error
 	// For is how long to measure a rollout that need not finish. With 0, the measurement ends with the rollout.
@@ -69,7 +72,10 @@ type Result struct {
 	Began time.Time
 	// Took is the time until all pods are updated and Ready, and etcdroll has marked the StatefulSet as converged. It
 	// is 0 if the rollout did not finish.
-	Took   time.Duration
+	Took time.Duration
+	// LastEviction is the time until a drain has evicted all members.
+	LastEviction time.Duration
+
 	Writes writer.Stats
 	Worst  string // the kind of client with the longest pause
 	Lost   writer.Losses
@@ -102,6 +108,11 @@ func Create(ctx context.Context, o Options) (c *Cluster, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Method.Budget {
+		if err := c.createBudget(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if c.Observer, err = observer.StartCheap(ctx, o.Client, o.Namespace, o.Name); err != nil {
 		return nil, err
 	}
@@ -122,7 +133,12 @@ func (c *Cluster) fill(ctx context.Context) error {
 	if err := poll(ctx, startTimeout, func() bool { return c.set.MoveLeader(ctx, 0) == nil }); err != nil {
 		return fmt.Errorf("the members elect no leader: %w", err)
 	}
-	return writer.Fill(ctx, c.endpoints(), c.Megabytes, 30<<10)
+	return c.Fill(ctx, c.Megabytes)
+}
+
+// Fill writes this much data.
+func (c *Cluster) Fill(ctx context.Context, megabytes int) error {
+	return writer.Fill(ctx, c.endpoints(), megabytes, 30<<10)
 }
 
 // endpoints has the names of the pods.
@@ -189,10 +205,16 @@ func (c *Cluster) Finished(v observer.View) bool {
 func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clients) (r Result, err error) {
 	mark, oldRevision := c.Observer.Mark(), c.Observer.Set().UpdateRevision
 	r.Began = time.Now()
-	if err := c.set.Edit(ctx, rollout.Change); err != nil {
+	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.Finished(v) }
+	if rollout.Drain != nil {
+		finished = c.Finished
+		r.LastEviction, err = c.drain(ctx, rollout.Drain)
+	} else {
+		err = c.set.Edit(ctx, rollout.Change)
+	}
+	if err != nil {
 		return r, err
 	}
-	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.Finished(v) }
 	timeout := cmp.Or(rollout.For, rollout.Timeout, rolloutTimeout)
 	if err := c.Observer.Until(ctx, timeout, "the rollout does not finish", finished); err == nil {
 		r.Took = time.Since(r.Began)

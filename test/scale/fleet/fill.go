@@ -37,7 +37,7 @@ type Fleet struct {
 // New freezes the controllers and powers off the nodes, because this package does their work. It
 // creates a namespace with the rights of etcdroll, but without StatefulSets.
 func New(ctx context.Context, c *cluster.Cluster, programs product.Programs) (*Fleet, error) {
-	for _, command := range []string{"in pkill -STOP kube-controller|kube-scheduler", "power-off 1", "power-off 2", "power-off 3"} {
+	for _, command := range []string{freeze, "power-off 1", "power-off 2", "power-off 3"} {
 		if err := c.NodesCommand(ctx, strings.Fields(command)...); err != nil {
 			return nil, err
 		}
@@ -55,12 +55,18 @@ func New(ctx context.Context, c *cluster.Cluster, programs product.Programs) (*F
 	if err != nil {
 		return nil, err
 	}
+	client, err := newClient(c)
+	return &Fleet{Installation: installation, Namespace: namespace, client: client}, err
+}
+
+const freeze = "in pkill -STOP kube-controller|kube-scheduler"
+
+func newClient(c *cluster.Cluster) (kubernetes.Interface, error) {
 	config := rest.CopyConfig(c.Config)
 	config.QPS, config.UserAgent = -1, "etcdroll-fleet" // -1 is no limit
 	config.ContentType = "application/vnd.kubernetes.protobuf"
 	config.AcceptContentTypes = "application/vnd.kubernetes.protobuf,application/json"
-	client, err := kubernetes.NewForConfig(config)
-	return &Fleet{Installation: installation, Namespace: namespace, client: client}, err
+	return kubernetes.NewForConfig(config)
 }
 
 // Condition is the state in which a StatefulSet is created.
@@ -124,7 +130,8 @@ func (f *Fleet) createSet(ctx context.Context, name string, condition Condition)
 			return err
 		}
 	}
-	return nil
+	// The label comes last, so that an etcdroll that runs already sees no StatefulSet without its pods.
+	return f.patch(ctx, name, map[string]any{"metadata": map[string]any{"labels": map[string]string{keys.LabelManaged: "true"}}}, owner)
 }
 
 // annotate sets the annotations that etcdroll has in this condition.

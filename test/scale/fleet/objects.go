@@ -47,7 +47,7 @@ func newSet(namespace, name, version string) *appsv1.StatefulSet {
 	replicas, partition := int32(Replicas), int32(Replicas)
 	return &appsv1.StatefulSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name,
-			Labels:      map[string]string{keys.LabelManaged: "true", "app": name, "app.kubernetes.io/part-of": "fleet"},
+			Labels:      map[string]string{"app": name, "app.kubernetes.io/part-of": "fleet"},
 			Annotations: map[string]string{"example.com/owner": "team-a"}},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, ServiceName: name, Selector: &metav1.LabelSelector{MatchLabels: podLabels(name)},
