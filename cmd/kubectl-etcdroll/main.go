@@ -39,6 +39,7 @@ func describe(info *debug.BuildInfo) string {
 }
 
 func main() {
+	debug.SetGCPercent(400) // little stays in memory, so the default would spend a fifth of the time on collections
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	go exitAfterSignal(signals)

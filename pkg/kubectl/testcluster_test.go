@@ -45,6 +45,7 @@ type testCluster struct {
 	evict   func(context.Context, *corev1.Pod, bool) ([]string, error)
 	members []snapshot.Member // by index
 	alarms  []snapshot.Alarm
+	asking  sync.Mutex
 	askedAs []etcd.Credentials
 	in      bytes.Buffer
 	out     bytes.Buffer
@@ -141,6 +142,8 @@ type testMembers struct{ *testCluster }
 
 // Probe returns the state of the members, and records with which user they were asked.
 func (m testMembers) Probe(_ context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
+	m.asking.Lock()
+	defer m.asking.Unlock()
 	m.askedAs = append(m.askedAs, who)
 	r := etcd.Reading{Members: m.members[:min(len(endpoints), len(m.members))], Commit: 100, Auth: snapshot.No}
 	if slices.ContainsFunc(r.Members, func(m snapshot.Member) bool { return m.Reached }) {

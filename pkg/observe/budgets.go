@@ -41,7 +41,7 @@ func (o *Observer) budget(ctx context.Context, s *Observation) (snapshot.Budget,
 
 // BudgetOfRollout says what the specs of the budgets mean for the StatefulSet. A pod that is missing may be nil.
 func BudgetOfRollout(list []policyv1.PodDisruptionBudget, object *appsv1.StatefulSet, pods []*corev1.Pod) snapshot.Budget {
-	set, b := toSet(object), snapshot.Budget{Read: snapshot.Yes}
+	set, b := ToSet(object), snapshot.Budget{Read: snapshot.Yes}
 	// In a rollout that changes labels, a budget may select only the old pods, or only the new ones. So each pod counts
 	// with the labels of each template.
 	var templates []labels.Set
@@ -142,6 +142,10 @@ func budgetOfEviction(list []policyv1.PodDisruptionBudget, pod *corev1.Pod) snap
 // Selecting returns the budgets whose selector matches the labels of a pod.
 func Selecting(list []policyv1.PodDisruptionBudget, pod labels.Set) []policyv1.PodDisruptionBudget {
 	return lookup.Where(list, func(pdb policyv1.PodDisruptionBudget) bool {
+		// Most budgets of a large namespace end here. To parse a selector takes far longer.
+		if pdb.Spec.Selector == nil || !labels.ValidatedSetSelector(pdb.Spec.Selector.MatchLabels).Matches(pod) {
+			return false
+		}
 		selector, err := metav1.LabelSelectorAsSelector(pdb.Spec.Selector)
 		return err == nil && selector.Matches(pod)
 	})

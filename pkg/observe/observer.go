@@ -150,7 +150,7 @@ func (o *Observer) readSetAndPods(ctx context.Context, target events.Target, int
 	if err != nil {
 		return nil, fmt.Errorf("get statefulset %s: %w", target, err)
 	}
-	s.Object, s.Set = set, toSet(set)
+	s.Object, s.Set = set, ToSet(set)
 	s.Set.Managed = s.Set.Managed || o.AsIfManaged
 	if !s.Set.Managed || s.Set.Deleting {
 		return s, nil

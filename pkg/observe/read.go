@@ -20,7 +20,7 @@ import (
 // the result, because the objects may be outdated.
 func Read(set *appsv1.StatefulSet, pod func(name string) *corev1.Pod, now time.Time) roll.Observed {
 	s := &Observation{Target: events.Target{Namespace: set.Namespace, Name: set.Name}, Object: set}
-	s.Now, s.Set, s.Limits = now, toSet(set), snapshot.DefaultLimits()
+	s.Now, s.Set, s.Limits = now, ToSet(set), snapshot.DefaultLimits()
 	withoutLog := Observer{Log: slog.New(slog.DiscardHandler)}
 	withoutLog.copyMetadata(s)
 	s.Unauthenticated = s.Status.Unauthenticated // only the function knows this, so take what it wrote last

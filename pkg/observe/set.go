@@ -12,10 +12,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
-// toSet returns the fields of the StatefulSet that decisions need. It ignores the counters of
+// ToSet returns the fields of the StatefulSet that decisions need. It ignores the counters of
 // ready and updated pods in the status, because they are often outdated and count terminating
 // pods.
-func toSet(set *appsv1.StatefulSet) snapshot.Set {
+func ToSet(set *appsv1.StatefulSet) snapshot.Set {
 	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateStatefulSetStrategy{})
 	return snapshot.Set{
 		Namespace: set.Namespace, Name: set.Name, UID: string(set.UID),

@@ -21,7 +21,7 @@ func TestMissingFieldsOfAStatefulSetHaveTheDefaultsOfKubernetes(t *testing.T) {
 	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{}
 	set.Spec.PodManagementPolicy = ""
 	set.Spec.Replicas = nil
-	got := toSet(set)
+	got := ToSet(set)
 	if got.Strategy != snapshot.RollingUpdate || got.Management != snapshot.OrderedReady || got.Replicas != 1 || got.Partition != 0 || got.MaxUnavailable != 1 {
 		t.Errorf("got %+v", got)
 	}
@@ -34,7 +34,7 @@ func TestUnknownStrategyAndPolicyStayUnknown(t *testing.T) {
 	set := etcdSet(3)
 	set.Spec.UpdateStrategy.Type = "Sideways"
 	set.Spec.PodManagementPolicy = "Chaotic"
-	got := toSet(set)
+	got := ToSet(set)
 	if got.Strategy != snapshot.StrategyUnknown || got.Management != snapshot.ManagementUnknown {
 		t.Errorf("got %v, %v", got.Strategy, got.Management)
 	}
@@ -59,7 +59,7 @@ func TestMaxUnavailableResolvesAsTheControllerDoes(t *testing.T) {
 	} {
 		set := etcdSet(c.replicas)
 		set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = c.value
-		if got := toSet(set).MaxUnavailable; got != c.want {
+		if got := ToSet(set).MaxUnavailable; got != c.want {
 			t.Errorf("%v of %d gives %d, want %d", c.value, c.replicas, got, c.want)
 		}
 	}
@@ -70,14 +70,14 @@ func TestMaxUnavailableResolvesAsTheControllerDoes(t *testing.T) {
 func TestCountersOfReadyAndUpdatedPodsAreIgnored(t *testing.T) {
 	full, bare := etcdSet(3), etcdSet(3)
 	full.Status.ReadyReplicas, full.Status.UpdatedReplicas, full.Status.CurrentReplicas, full.Status.AvailableReplicas = 3, 3, 3, 3
-	if toSet(full) != toSet(bare) {
+	if ToSet(full) != ToSet(bare) {
 		t.Error("decisions depend on a counter in the status")
 	}
 }
 
 // The StatefulSet controller has not looked at such a StatefulSet yet.
 func TestAnEmptyStatusIsNotCurrent(t *testing.T) {
-	if s := toSet(&appsv1.StatefulSet{}); s.StatusCurrent() {
+	if s := ToSet(&appsv1.StatefulSet{}); s.StatusCurrent() {
 		t.Error("an empty status counts as current")
 	}
 }
@@ -204,7 +204,7 @@ func TestOnlyTheLabelValueTrueMakesASetManaged(t *testing.T) {
 	for value, want := range map[string]bool{"true": true, "True": false, "yes": false, "": false} {
 		set := etcdSet(3)
 		set.Labels[keys.LabelManaged] = value
-		if got := toSet(set).Managed; got != want {
+		if got := ToSet(set).Managed; got != want {
 			t.Errorf("label %q: managed %t", value, got)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
@@ -27,7 +28,10 @@ func CheckNodes(ctx context.Context, c *plugin.Cluster, o roll.Observed) []check
 func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) snapshot.Answer {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	switch nodes, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 2}); {
+	nodes, err := plugin.Shared(c, "two Nodes", func() (*corev1.NodeList, error) {
+		return c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 2})
+	})
+	switch {
 	case err != nil:
 		return snapshot.Unknown
 	case len(nodes.Items) > 1:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,7 +36,9 @@ func (e endpoint) answersThrough(s *corev1.Service) bool {
 
 // readServices works the endpoints out from the pods. EndpointSlices would also list a port on which nothing listens.
 func (e *reader) readServices(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) {
-	list, err := c.Client.CoreV1().Services(set.Namespace).List(ctx, metav1.ListOptions{})
+	list, err := plugin.Shared(c, "Services", func() (*corev1.ServiceList, error) {
+		return c.Client.CoreV1().Services(set.Namespace).List(ctx, metav1.ListOptions{})
+	})
 	if err != nil {
 		e.ServicesUnread = true
 		return
@@ -47,6 +50,7 @@ func (e *reader) readServices(ctx context.Context, c *plugin.Cluster, set *appsv
 			endpoints = append(endpoints, endpoint{m.Exposure(), state.Usable(), m.Etcd.Container != nil && m.RunsOnlyEtcd()})
 		}
 	}
+	others := sync.OnceValue(func() []labels.Set { return labelsOfOtherSets(ctx, c, set) })
 	for _, s := range list.Items {
 		if !podspec.HasSelector(&s) || slices.ContainsFunc(endpoints, func(p endpoint) bool { return p.answersThrough(&s) }) {
 			continue
@@ -55,7 +59,7 @@ func (e *reader) readServices(ctx context.Context, c *plugin.Cluster, set *appsv
 		isForEtcd := slices.ContainsFunc(endpoints, func(p endpoint) bool { return slices.ContainsFunc(s.Spec.Ports, p.IsForClients) }) ||
 			e.servedEarlierPods(set, &s)
 		selectsAMember := slices.ContainsFunc(endpoints, func(p endpoint) bool { return podspec.Selects(&s, p.Labels) })
-		if isForEtcd && (selectsAMember || !belongsToOthers(ctx, c, set, &s)) {
+		if isForEtcd && (selectsAMember || !belongsToOthers(ctx, c, &s, others())) {
 			e.DeadServices = append(e.DeadServices, s.Name)
 		}
 	}
@@ -72,14 +76,29 @@ func (e *reader) servedEarlierPods(set *appsv1.StatefulSet, s *corev1.Service) b
 	return slices.ContainsFunc(slices.Collect(maps.Values(templates)), isServed)
 }
 
-// belongsToOthers recognises the Service of another etcd in the namespace, even of one that is scaled to zero.
-func belongsToOthers(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, s *corev1.Service) bool {
-	selected := metav1.ListOptions{LabelSelector: labels.Set(s.Spec.Selector).String(), Limit: 1}
-	if pods, err := c.Client.CoreV1().Pods(set.Namespace).List(ctx, selected); err == nil && len(pods.Items) > 0 {
+// labelsOfOtherSets returns those of their pods, or none if the user may not list StatefulSets.
+func labelsOfOtherSets(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (list []labels.Set) {
+	all, err := plugin.Shared(c, "StatefulSets", func() (*appsv1.StatefulSetList, error) {
+		return c.Client.AppsV1().StatefulSets(set.Namespace).List(ctx, metav1.ListOptions{})
+	})
+	if err != nil {
+		return nil
+	}
+	for _, other := range all.Items {
+		if other.Name != set.Name {
+			list = append(list, other.Spec.Template.Labels)
+		}
+	}
+	return list
+}
+
+// belongsToOthers recognises the Service of another etcd in the namespace, even of one that is scaled to zero. Only a
+// Service that no StatefulSet explains costs a request.
+func belongsToOthers(ctx context.Context, c *plugin.Cluster, s *corev1.Service, others []labels.Set) bool {
+	if slices.ContainsFunc(others, func(pod labels.Set) bool { return podspec.Selects(s, pod) }) {
 		return true
 	}
-	sets, err := c.Client.AppsV1().StatefulSets(set.Namespace).List(ctx, metav1.ListOptions{})
-	return err == nil && slices.ContainsFunc(sets.Items, func(other appsv1.StatefulSet) bool {
-		return other.Name != set.Name && podspec.Selects(s, other.Spec.Template.Labels)
-	})
+	selected := metav1.ListOptions{LabelSelector: labels.Set(s.Spec.Selector).String(), Limit: 1}
+	pods, err := c.Client.CoreV1().Pods(s.Namespace).List(ctx, selected)
+	return err == nil && len(pods.Items) > 0
 }

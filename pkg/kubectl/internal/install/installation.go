@@ -59,6 +59,10 @@ type Right struct {
 // Find finds the installation that manages the namespace, and checks whether it has
 // the rights. The installation may run in another namespace, which the trigger's RoleBinding names.
 func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation, error) {
+	return plugin.Shared(c, fmt.Sprint("the installation with ", rights), func() (*Installation, error) { return find(ctx, c, rights) })
+}
+
+func find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation, error) {
 	in := &Installation{Namespace: c.Namespace, Pods: map[string]corev1.PodSpec{}, Rights: rights, cluster: c}
 	binding, err := getTriggerBinding(ctx, c)
 	forbidden := apierrors.IsForbidden(err)

@@ -34,8 +34,8 @@ func (in *Installation) TryWrites(ctx context.Context, sets ...*appsv1.StatefulS
 		return nil
 	}
 	mayImpersonate := in.mayImpersonateFunction(ctx)
-	for _, set := range sets {
-		found := in.judgeWrite(ctx, set, mayImpersonate)
+	judge := func(set *appsv1.StatefulSet) check.Finding { return in.judgeWrite(ctx, set, mayImpersonate) }
+	for _, found := range plugin.MapAtOnce(sets, judge) {
 		if !slices.ContainsFunc(list, func(f check.Finding) bool { return f.What == found.What }) {
 			list = append(list, found)
 		}

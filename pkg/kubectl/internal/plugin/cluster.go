@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -46,12 +47,13 @@ type Cluster struct {
 	Clock     func() time.Time // the local time
 
 	membersIn func(namespace string) func(snapshot.Limits) members.API
+	shared    *sync.Map // see ForOneLook
 }
 
 // newCluster prepares the connections to the API server and to etcd. via is the flag --via, one of ViaChoices.
 func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) (*Cluster, error) {
 	config = rest.CopyConfig(config)
-	config.QPS = -1 // no limit, because a command makes few requests
+	config.QPS = -1 // no limit here, because the API server limits its clients
 	config.UserAgent = "kubectl-etcdroll"
 	config.WarningHandler = rest.NoWarnings{} // evict returns the only warning that matters
 	client, clientErr := kubernetes.NewForConfig(config)
@@ -195,7 +197,7 @@ func (c *Cluster) Annotate(ctx context.Context, set *appsv1.StatefulSet, annotat
 
 // ReadSet converts the StatefulSet to the type that the checks of etcdroll use. Defaults are filled in.
 func ReadSet(set *appsv1.StatefulSet) snapshot.Set {
-	return observe.Read(set, nil, time.Time{}).Set
+	return observe.ToSet(set)
 }
 
 // IsMarked reports whether the StatefulSet has a label or an annotation of etcdroll.

@@ -32,13 +32,14 @@ type dialPod func(ctx context.Context, pod string, port int) (net.Conn, error)
 // connector connects to the members in the way that --via chooses.
 type connector struct {
 	via     string
+	direct  func(ctx context.Context, network, address string) (net.Conn, error)
 	forward dialPod // through the API server
 
 	unreachable sync.Map // has the addresses that need a port-forward, so that they are not tried again
 }
 
 func NewConnector(via string, forward dialPod) *connector {
-	return &connector{via: via, forward: forward}
+	return &connector{via: via, direct: new(net.Dialer).DialContext, forward: forward}
 }
 
 // memberClient asks the members as roll-fn does. But it connects in the way that --via chooses, because
@@ -99,27 +100,57 @@ func (c *connector) withDial(e etcd.Endpoint) etcd.Endpoint {
 	return e
 }
 
-// directTimeout is how long to try the pod's address before the port-forward. Pods that
-// can be reached answer within milliseconds.
-const directTimeout = 700 * time.Millisecond
+const (
+	// headStart spares the API server a port-forward to a pod that can be reached, which answers within milliseconds.
+	headStart = 100 * time.Millisecond
+	// directTimeout is how long to try the pod's address if the port-forward fails.
+	directTimeout = 700 * time.Millisecond
+)
 
-// dialAuto tries the pod's address first, and then a port-forward.
+// dialAuto takes the pod's address or a port-forward, whichever connects first. From far away, the pod's address still
+// wins if it works, because a port-forward needs several round trips.
 func (c *connector) dialAuto(ctx context.Context, e etcd.Endpoint, port int) (net.Conn, error) {
-	directCtx, cancel := context.WithTimeout(ctx, directTimeout)
-	defer cancel()
-	var d net.Dialer
-	conn, err := d.DialContext(directCtx, "tcp", e.Address)
+	directCtx, stopDirect := context.WithTimeout(ctx, directTimeout)
+	defer stopDirect()
+	forwarded := make(chan dialed, 1)
+	forward := func() {
+		conn, err := c.forward(ctx, e.PodName, port)
+		forwarded <- dialed{conn, err}
+		if err == nil {
+			stopDirect()
+		}
+	}
+	race := time.AfterFunc(headStart, forward)
+	conn, err := c.direct(directCtx, "tcp", e.Address)
+	hasRaced := !race.Stop()
 	// If the pod refuses the connection, its address works. A port-forward would not help.
 	refused := errors.Is(err, syscall.ECONNREFUSED)
 	if err == nil || refused || ctx.Err() != nil {
+		if hasRaced {
+			go closeUnused(forwarded)
+		}
 		return conn, err
 	}
-	conn, forwardErr := c.forward(ctx, e.PodName, port)
-	if forwardErr != nil {
-		return nil, asDialError(fmt.Errorf("%w; and through the API server: %w", err, forwardErr))
+	if !hasRaced {
+		forward()
+	}
+	other := <-forwarded
+	if other.err != nil {
+		return nil, asDialError(fmt.Errorf("%w; and through the API server: %w", err, other.err))
 	}
 	c.unreachable.Store(e.Address, true)
-	return conn, nil
+	return other.conn, nil
+}
+
+type dialed struct {
+	conn net.Conn
+	err  error
+}
+
+func closeUnused(forwarded <-chan dialed) {
+	if unused := <-forwarded; unused.err == nil {
+		_ = unused.conn.Close()
+	}
 }
 
 // asDialError makes the probe quote the whole error, as a failure to connect.

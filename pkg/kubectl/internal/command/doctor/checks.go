@@ -13,13 +13,12 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
-	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/evidence"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/install"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // runChecks returns the result of each check, in the order in which a person solves
@@ -29,10 +28,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		if len(found) == 0 && ifNone != "" {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: ifNone}}
 		}
-		for _, finding := range check.Worded(e.Flags, found...) {
-			finding.Check = cmp.Or(finding.Check, name)
-			list = append(list, finding)
-		}
+		list = append(list, check.Worded(e.Flags, named(name, found)...)...)
 	}
 	in := e.installation
 	installed := in.Found == snapshot.Yes || in.ForOthers
@@ -64,14 +60,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {
 		record("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
 	}
-	for _, set := range e.managed {
-		record("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
-		record("Rehearsal", e.checkRehearsal(ctx, set), "")
-		// These three never count as unknown, because that would change the exit code for a user who may not list pods.
-		record("Nodes", evidence.CheckNodes(ctx, e.In(set.Namespace), observe.Read(set, e.pods[set].Named, e.Clock())), "")
-		record("Claims", e.checkClaims(ctx, set), "")
-		record("Budgets", e.checkBudgets(ctx, set), "")
-	}
+	record("", checkEach(e.managed, func(set *appsv1.StatefulSet) []check.Finding { return e.checkSet(ctx, set) }), "")
 	if in.Found != snapshot.No {
 		protections := in.Protections(ctx)
 		if protections.AreOn("repairPods", "setCurrentRevision") {
@@ -83,6 +72,14 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Off", in.NoteAbout(protections), "")
 	}
 	return list, e.err
+}
+
+// named gives each finding the name of its check, unless it has one.
+func named(name string, found []check.Finding) []check.Finding {
+	return lookup.Map(found, func(f check.Finding) check.Finding {
+		f.Check = cmp.Or(f.Check, name)
+		return f
+	})
 }
 
 func (e *examination) triggerLog() string {

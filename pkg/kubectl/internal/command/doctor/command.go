@@ -51,7 +51,7 @@ func run(ctx context.Context, c *plugin.CLI, name string, allNamespaces bool) er
 	if err != nil {
 		return err
 	}
-	e, err := newExamination(ctx, cluster, name, allNamespaces)
+	e, err := newExamination(ctx, cluster.ForOneLook(), name, allNamespaces)
 	if err != nil {
 		return err
 	}

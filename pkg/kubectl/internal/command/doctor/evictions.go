@@ -6,12 +6,14 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
+	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -64,7 +66,9 @@ func lacksCertificate(w admissionv1.ValidatingWebhook) bool { return len(w.Clien
 
 // checkBudgets reports a pod that has several PodDisruptionBudgets. No drain of its node can finish.
 func (e *examination) checkBudgets(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
-	budgets, err := e.Client.PolicyV1().PodDisruptionBudgets(set.Namespace).List(ctx, metav1.ListOptions{})
+	budgets, err := plugin.Shared(e.In(set.Namespace), "PodDisruptionBudgets", func() (*policyv1.PodDisruptionBudgetList, error) {
+		return e.Client.PolicyV1().PodDisruptionBudgets(set.Namespace).List(ctx, metav1.ListOptions{})
+	})
 	if e.exists(err) != snapshot.Yes || len(budgets.Items) < 2 {
 		return nil
 	}

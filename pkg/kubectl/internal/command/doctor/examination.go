@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,7 +25,15 @@ type examination struct {
 	sets, managed []*appsv1.StatefulSet
 	pods          map[*appsv1.StatefulSet]evidence.Pods // of the managed StatefulSets, as far as the user may list them
 	installations map[string]*install.Installation      // by namespace of the managed StatefulSets
-	err           error                                 // of the first request that has failed; no finding counts then
+
+	failing sync.Mutex // the StatefulSets are checked at the same time
+	err     error      // of the first request that has failed; no finding counts then
+}
+
+func (e *examination) fail(err error) {
+	e.failing.Lock()
+	defer e.failing.Unlock()
+	e.err = cmp.Or(e.err, err)
 }
 
 // exists converts the error of a GET request into the answer whether the object exists. The answer is
@@ -36,7 +45,7 @@ func (e *examination) exists(err error) snapshot.Answer {
 	case apierrors.IsNotFound(err):
 		return snapshot.No
 	case !apierrors.IsForbidden(err):
-		e.err = cmp.Or(e.err, plugin.WithRemedy("check the installation", err))
+		e.fail(plugin.WithRemedy("check the installation", err))
 	}
 	return snapshot.Unknown
 }
@@ -94,12 +103,18 @@ func newExamination(ctx context.Context, c *plugin.Cluster, name string, allName
 			continue
 		}
 		e.managed = append(e.managed, &set)
-		e.pods[&set], _ = evidence.ListPods(ctx, c, &set)
 		if e.installations[set.Namespace] == nil {
 			if e.installations[set.Namespace], err = install.Find(ctx, c.In(set.Namespace), nil); err != nil {
 				return nil, err
 			}
 		}
+	}
+	listPods := func(set *appsv1.StatefulSet) evidence.Pods {
+		pods, _ := evidence.ListPods(ctx, c, set)
+		return pods
+	}
+	for i, pods := range plugin.MapAtOnce(e.managed, listPods) {
+		e.pods[e.managed[i]] = pods
 	}
 	return e, nil
 }

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ func (e *examination) checkOtherNamespaces(ctx context.Context) (list []check.Fi
 			continue
 		}
 		mayRead, err := in.MayIn(ctx, namespace, rights)
-		e.err = cmp.Or(e.err, err)
+		e.fail(err)
 		if mayRead == snapshot.Yes {
 			continue
 		}

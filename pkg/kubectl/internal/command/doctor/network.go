@@ -40,10 +40,9 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 		list = findingsOf(netpolicy.Connection{From: trigger, To: function, Port: functionPort}, "the trigger", "the function")
 	}
 	members, _ := netpolicy.ReadNamespace(ctx, e.Client, e.Namespace)
-	for _, set := range e.managedHere() {
-		list = append(list, e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))...)
-	}
-	return list
+	return append(list, checkEach(e.managedHere(), func(set *appsv1.StatefulSet) []check.Finding {
+		return e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))
+	})...)
 }
 
 // checkWayToMembers reports the first member that the function may not reach.

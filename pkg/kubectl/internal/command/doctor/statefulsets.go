@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/stored/ownership"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/kubectl/internal/check"
@@ -25,6 +26,24 @@ import (
 )
 
 // This file has the checks of the StatefulSets themselves.
+
+// checkEach checks the StatefulSets at the same time, and returns the findings in their order.
+func checkEach(sets []*appsv1.StatefulSet, one func(*appsv1.StatefulSet) []check.Finding) []check.Finding {
+	return slices.Concat(plugin.MapAtOnce(sets, one)...)
+}
+
+// checkSet has the checks whose findings stand together for each managed StatefulSet.
+func (e *examination) checkSet(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
+	c := e.In(set.Namespace)
+	return slices.Concat(
+		named("Jobs", e.installations[set.Namespace].Mistakes(ctx, c, set)),
+		named("Rehearsal", e.checkRehearsal(ctx, set)),
+		// These three never count as unknown, because that would change the exit code for a user who may not list pods.
+		named("Nodes", evidence.CheckNodes(ctx, c, observe.Read(set, e.pods[set].Named, e.Clock()))),
+		named("Claims", e.checkClaims(ctx, set)),
+		named("Budgets", e.checkBudgets(ctx, set)),
+	)
+}
 
 // wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
 // remove would let the next template restart the members unguarded.
@@ -159,12 +178,12 @@ func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSe
 	if s, problem, err := e.SettingsOf(ctx, set); problem == nil && err == nil {
 		list = e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s)
 	}
-	return append(list, e.lastRehearsal(set)...)
+	return append(list, lastRehearsal(set)...)
 }
 
 // lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.
-func (e *examination) lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
-	record := observe.Read(set, nil, e.Clock()).Record
+func lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
+	record := stored.Read(set.Annotations).Record
 	var last rollout.Jobs
 	for _, r := range append(record.History, record.Summary()) {
 		if r.Jobs.Begun() {

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/lookup"
@@ -97,16 +96,14 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 func rows(ctx context.Context, c *plugin.Cluster, sets []*appsv1.StatefulSet, atAll bool,
 	look func(context.Context, *plugin.Cluster, *appsv1.StatefulSet) situation.Situation,
 ) []render.View {
-	views := make([]render.View, len(sets))
-	// After Ctrl-C the requests fail at once, but each row must still be filled.
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), 16, len(sets), func(i int) {
-		s := evidence.OfSet(c, sets[i])
+	c = c.ForOneLook()
+	return plugin.MapAtOnce(sets, func(set *appsv1.StatefulSet) render.View {
+		s := evidence.OfSet(c, set)
 		if atAll || !s.Converged || s.IsDegraded() {
-			s = look(ctx, c.In(sets[i].Namespace), sets[i])
+			s = look(ctx, c.In(set.Namespace), set)
 		}
-		views[i] = render.Of(c, s)
+		return render.Of(c, s)
 	})
-	return views
 }
 
 // askAllUpTo keeps a long list quick. Beyond it, only the StatefulSets that show a rollout or a fault cost requests.

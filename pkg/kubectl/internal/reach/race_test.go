@@ -1,0 +1,68 @@
+package reach
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/etcd"
+)
+
+// way connects after its delay. The bubble of synctest makes the times exact.
+type way struct {
+	net.Conn
+	delay          time.Duration
+	err            error
+	dialed, closed bool
+}
+
+func (w *way) dial(ctx context.Context) (net.Conn, error) {
+	w.dialed = true
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(w.delay):
+		return w, w.err
+	}
+}
+
+func (w *way) Close() error {
+	w.closed = true
+	return nil
+}
+
+func TestAutoTakesTheWayThatConnectsFirst(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		direct, forward       way
+		wantsForward          bool
+		takes                 time.Duration
+		forwards, closesSpare bool
+	}{
+		"in the cluster":       {direct: way{delay: ms}, takes: ms},
+		"on a laptop":          {direct: way{delay: time.Hour}, forward: way{delay: 90 * ms}, wantsForward: true, takes: 190 * ms, forwards: true},
+		"through a slow VPN":   {direct: way{delay: 300 * ms}, forward: way{delay: 900 * ms}, takes: 300 * ms, forwards: true, closesSpare: true},
+		"without a permission": {direct: way{delay: 600 * ms}, forward: way{err: errors.New("forbidden")}, takes: 600 * ms, forwards: true},
+		"with a slow forward":  {direct: way{delay: time.Hour}, forward: way{delay: 900 * ms}, wantsForward: true, takes: 1000 * ms, forwards: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				connector := NewConnector(ViaAuto, func(ctx context.Context, _ string, _ int) (net.Conn, error) { return c.forward.dial(ctx) })
+				connector.direct = func(ctx context.Context, _, _ string) (net.Conn, error) { return c.direct.dial(ctx) }
+				began := time.Now()
+				conn, err := connector.withDial(etcd.Endpoint{Address: "pod:2379"}).Dial(t.Context())
+				if took := time.Since(began); err != nil || (conn == &c.forward) != c.wantsForward || took != c.takes {
+					t.Errorf("error %v after %s, port-forward: %t", err, took, conn == &c.forward)
+				}
+				time.Sleep(time.Minute)
+				synctest.Wait()
+				if c.forward.dialed != c.forwards || c.forward.closed != c.closesSpare {
+					t.Errorf("the port-forward has begun: %t, and is closed: %t", c.forward.dialed, c.forward.closed)
+				}
+			})
+		})
+	}
+}
