@@ -219,7 +219,7 @@ bench-scale: nodes-programs # What the trigger costs with 100, 1,000 and 10,000 
 	$(MAKE) bench-broker
 
 .PHONY: bench-broker
-bench-broker: nodes-programs # The requests behind a broker while 8 and 80 StatefulSets change together (root); writes docs/evidence.md
+bench-broker: nodes-programs # The requests behind a broker while 8 and 80 StatefulSets change together (root)
 	go run ./test/scale/cmd/pileup
 
 .PHONY: chaos

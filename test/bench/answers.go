@@ -14,14 +14,12 @@ var answers = []struct {
 	place string
 	text  func(runs) string
 }{
+	{headlinePlace, headlineTable},
 	{"machine", machinesText},
-	{"bad days", headlineTable},
-	{"drains", drainsTable},
 	{"clients", clientsTable},
 	{"serial clients", serialTable},
 	{"faulty members", faultsTable},
 	{"time", timeTable},
-	{"restarts", restartsTable},
 	{"targets", targetsText},
 }
 
@@ -86,29 +84,27 @@ func rangeTable(all runs, rows []row, labelHead string, label func(row) string, 
 	return text + writeRates(all.of(rows...))
 }
 
-// timeTable has what the safety costs, and what it saves. The duration by the clock comes before the one that the
-// target is about, which adds to the native side.
+// timeTable has the durations that have a target. The headline has those by the clock.
 func timeTable(all runs) string {
-	text := tableHead("what happens | median, seconds | runs | native | etcdroll | etcdroll divided by native | target")
-	var shown runs
+	text := tableHead("what happens | median, seconds | native | etcdroll | etcdroll divided by native | target")
+	add := func(d day, what string, native, ours, target float64) {
+		text += fmt.Sprintf("| %s | %s | %.0f | %.0f | %.2f | %.2f |\n", d, what, native, ours, ours/native, target)
+	}
+	if native, ours := withEqualWaits(all); native > 0 {
+		add(healthyUpgrade, "from the first stop, with equal waits", native, ours, maxEqualRatio)
+	}
 	for _, s := range slices.Backward(scenarios) { // the healthy upgrade first
-		add := func(what string, value func(run) float64, addedToNative int, target string) {
-			native, ours := all.of(s.rows()[0]), all.of(s.rows()[1])
-			base := native.median(value) + float64(addedToNative)
-			text += fmt.Sprintf("| %s | %s | %d | %.0f | %.0f | %.2f | %s |\n",
-				s.day, what, len(ours), base, ours.median(value), ours.median(value)/base, target)
-			shown = append(shown, all.of(s.rows()...)...)
-		}
 		if _, measured := settledRatio(all, s); measured {
-			add("duration by the clock", took, 0, "none")
-			add(fmt.Sprintf("duration, with %d s added to the native side", peer.MinReady), took, peer.MinReady,
-				fmt.Sprintf("%.2f", maxSettledRatio[s.day]))
+			native, ours := all.of(s.rows()[0]).median(took), all.of(s.rows()[1]).median(took)
+			add(s.day, fmt.Sprintf("from the apply, with %d s added to the native side", peer.MinReady),
+				native+float64(peer.MinReady), ours, maxSettledRatio[s.day])
 		}
 		if _, measured := downRatio(all, s); measured {
-			add("time with a member down, without the graceful stop", peerDown, 0, fmt.Sprintf("%.2f", maxDownRatio))
+			native, ours := all.of(s.rows()[0]).median(peerDown), all.of(s.rows()[1]).median(peerDown)
+			add(s.day, "a member is down, without its graceful stop", native, ours, maxDownRatio)
 		}
 	}
-	return text + writeRates(shown)
+	return text
 }
 
 func targetsText(all runs) string {

@@ -22,15 +22,22 @@ func TestTheDocumentHasTheTableOfAllRuns(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	if err := measure.CheckFigures("../../README.md", headlinePlace, headlineTable(runs), *update); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestTheHeadlineShowsEveryOutcomeOfBothMethods(t *testing.T) {
-	rows := on(smallQuota)[0].rows()
+	quota, flag, drains := on(smallQuota)[0].rows(), on(misspeltFlag)[0].rows(), on(nodeUpgrade)[0].rows()
 	checkContains(t, headlineTable(runs{
-		{Row: rows[0].String(), MemberDown: new(9.0), WithoutWrites: 80, Recovery: Recovery{Commands: "revert, disarm"}},
-		{Row: rows[0].String(), MemberDown: new(30.0), WithoutWrites: 80, Recovery: Recovery{Commands: "revert"}},
-		{Row: rows[1].String(), MemberDown: new(40.0)},
-	}), "| a quota below the size | 9 to 30 / **40** | 80 / **0** | revert; or revert, disarm / **none** |")
+		{Row: quota[0].String(), MemberDown: 9, WithoutWrites: 80},
+		{Row: flag[0].String(), MemberDown: 30, Elections: 1},
+		{Row: quota[1].String(), MemberDown: 40},
+		{Row: flag[1].String(), MemberDown: 40},
+		{Row: drains[2].String(), MemberDown: 150, Elections: 2, LastEviction: 110, Took: 160},
+		{Row: drains[3].String(), MemberDown: 140, LastEviction: 180, Took: 230},
+	}), "after 60 s | 2 | 0 to 80 / **0** | 9 to 30 / **40** | 0 to 1 / **0** | |\n",
+		"with `/readyz` | 1 | 0 / **0** | 150 / **140** | 2 / **0** | 110 / **180** |\n")
 }
 
 var (
@@ -75,8 +82,8 @@ func TestEtcdrollMustMeetEachTarget(t *testing.T) {
 		"the median pause is 0.21 s":     {Row: fastestRow, Pause: 0.21},
 		"3 failed writes for 2 leader":   {Row: fastestRow, FailedWrites: 3, Moves: 2},
 		"took 0.762 times as long":       {Row: fastestRow, Took: 61},
-		"down for 0.3 s":                 {Row: on(movedData)[0].rows()[1].String(), MemberDown: new(0.3)},
-		"2.0 s without writes":           {Row: on(peerTLS)[0].rows()[1].String(), MemberDown: new(0.0), WithoutWrites: 2},
+		"down for 0.3 s":                 {Row: on(movedData)[0].rows()[1].String(), MemberDown: 0.3},
+		"2.0 s without writes":           {Row: on(peerTLS)[0].rows()[1].String(), WithoutWrites: 2},
 		"1 failed writes with":           {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Failed: 1}},
 		"a write took 0.251 s":           {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Slowest: 0.251}},
 		"only 199 writes":                {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Writes: 199}, Took: 1},

@@ -72,11 +72,3 @@ func (b *bench) drainAtOnce(ctx context.Context, nodes []string) error {
 	_, err := b.Kubectl(context.WithoutCancel(ctx), nil, append([]string{"uncordon"}, nodes...)...)
 	return errors.Join(append(errs, err)...)
 }
-
-func withoutWrites(r run) float64 { return r.WithoutWrites }
-func lastEviction(r run) float64  { return r.LastEviction }
-
-func drainsTable(all runs) string {
-	return rangeTable(all, on(nodeUpgrade)[0].rows(), "drained under", func(r row) string { return r.method.String() },
-		column{"seconds without writes", "%.0f", withoutWrites}, electionsColumn, column{"seconds until the last eviction", "%.0f", lastEviction})
-}

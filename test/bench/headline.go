@@ -1,14 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // The headline counts whole seconds, so its runs can share the machine if their clients write little.
@@ -54,32 +54,54 @@ func (b *bench) inTurns(ctx context.Context, prefix string, rows []row, atOnce i
 	return errors.Join(errs...)
 }
 
+const headlinePlace = "headline"
+
+// comparison is a line of the headline. Each side may have the runs of several rows.
+type comparison struct {
+	name         string
+	native, ours []row
+	duration     func(run) float64 // nil if the rollout must not finish
+}
+
+func comparisons() []comparison {
+	rollouts := func(name string, duration func(run) float64, days ...day) comparison {
+		c := comparison{name: name, duration: duration}
+		for _, s := range on(days...) {
+			c.native, c.ours = append(c.native, row{s, peer}), append(c.ours, row{s, installed})
+		}
+		return c
+	}
+	list := []comparison{
+		rollouts(string(healthyUpgrade), took, healthyUpgrade),
+		rollouts("an upgrade whose pull takes 30 s", took, slowPull),
+		rollouts("a bad template, reverted after 60 s", nil, lookup.Where(headline, day.harmful)...),
+	}
+	for pair := range slices.Chunk(on(nodeUpgrade)[0].rows(), 2) {
+		name := "a node upgrade, with " + string(pair[0].method.Probe)
+		list = append(list, comparison{name, pair[:1], pair[1:], func(r run) float64 { return r.LastEviction }})
+	}
+	return list
+}
+
 // headlineTable has the native update and etcdroll in each cell.
 func headlineTable(all runs) string {
-	text := "| native / **etcdroll** | seconds with a member down | seconds without writes | commands to recover |\n|---|---|---|---|\n"
-	for _, s := range on(headline...) {
-		native, ours := all.of(row{s, peer}), all.of(row{s, installed})
+	text := tableHead("native / **etcdroll** | runs | seconds without writes | seconds with a member down | unplanned elections | seconds it takes")
+	for _, c := range comparisons() {
+		native, ours := all.of(c.native...), all.of(c.ours...)
 		if len(native) == 0 || len(ours) == 0 {
 			continue
 		}
-		text += "| " + string(s.day)
-		for _, cell := range []func(runs) string{
-			func(of runs) string { return span("%.0f", of.sorted(func(r run) float64 { return *r.MemberDown })) },
-			func(of runs) string { return span("%.0f", of.sorted(func(r run) float64 { return r.WithoutWrites })) },
-			commandsOf,
-		} {
-			text += fmt.Sprintf(" | %s / **%s**", cell(native), cell(ours))
+		text += fmt.Sprintf("| %s | %d |", c.name, min(len(native), len(ours)))
+		for _, value := range []func(run) float64{withoutWrites, memberDown, electionsColumn.value, c.duration} {
+			if value != nil {
+				text += fmt.Sprintf(" %s / **%s**", span("%.0f", native.sorted(value)), span("%.0f", ours.sorted(value)))
+			}
+			text += " |"
 		}
-		text += " |\n"
+		text += "\n"
 	}
 	return text
 }
 
-func commandsOf(of runs) string {
-	var ways []string
-	for _, r := range of {
-		ways = append(ways, cmp.Or(r.Commands, "none"))
-	}
-	slices.Sort(ways)
-	return strings.Join(slices.Compact(ways), "; or ")
-}
+func withoutWrites(r run) float64 { return r.WithoutWrites }
+func memberDown(r run) float64    { return r.MemberDown }

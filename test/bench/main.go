@@ -27,7 +27,7 @@ type options struct {
 
 func main() {
 	var o options
-	flag.IntVar(&o.perRow, "runs", 3, "how many runs to make for each row of the table \"bad days\", and each with a healthy cluster")
+	flag.IntVar(&o.perRow, "runs", 3, "how many runs to make for each rollout of the first table, and each with a healthy cluster")
 	flag.BoolVar(&o.resume, "continue", false, "make only the runs that an interrupted benchmark has not made")
 	flag.IntVar(&o.writesPerSecond, "rate", 20, "writes per second of each client, unless its row has a rate of its own")
 	flag.BoolVar(&o.onlyVerdicts, "verdicts", false, "measure only the time from a mistake to the failed wait, and keep all other runs")

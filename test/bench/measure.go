@@ -205,8 +205,10 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
-		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown)), Restarts: restartsOf(m.Report),
-		LastEviction: seconds(m.LastEviction)}
+		MemberDown: seconds(m.Report.MemberDown), PeerDown: seconds(m.Report.PeerDown), LastEviction: seconds(m.LastEviction)}
+	if len(m.Report.Replaced) > 0 {
+		r.FirstStop = seconds(m.Report.Replaced[0].Deleted.Sub(m.Began))
+	}
 	if m.Took == 0 && row.day.bad() {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}
@@ -217,7 +219,7 @@ func (b *bench) save(r run) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, %.1f s with a member down, duration %s\n",
-		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, *r.MemberDown, cmp.Or(r.Unfinished, fmt.Sprintf("%.0f", r.Took)))
+		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, r.MemberDown, cmp.Or(r.Unfinished, fmt.Sprintf("%.0f", r.Took)))
 	b.saved = append(b.saved, r)
 	return publish(b.docs, b.saved)
 }

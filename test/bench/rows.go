@@ -33,7 +33,7 @@ const (
 	leaderMoves day = "30 leader moves"
 )
 
-// headline has the days of the table "bad days", in its order.
+// headline has the rollouts of the first table.
 var headline = []day{mistypedImage, misspeltFlag, skippedMinor, movedData, smallQuota, peerTLS, slowPull, healthyUpgrade}
 
 func (d day) inHeadline() bool { return slices.Contains(headline, d) }

@@ -26,19 +26,19 @@ type run struct {
 	FailedWrites    int     // of all clients
 	LostWatchEvents int
 	LostLeases      int
-	Elections       int      // unplanned ones
-	Moves           int      // of the leader, by etcdroll
-	NeedlessMoves   int      `json:",omitempty"`
-	Replaced        int      // pods
-	MemberDown      *float64 `json:",omitempty"` // how long at least one member did not answer; older runs lack it
-	PeerDown        *float64 `json:",omitempty"` // the same, without the time in which a stopping member still served its peers
+	Elections       int     // unplanned ones
+	Moves           int     // of the leader, by etcdroll
+	NeedlessMoves   int     `json:",omitempty"`
+	Replaced        int     // pods
+	MemberDown      float64 // how long at least one member did not answer
+	PeerDown        float64 // the same, without the time in which a stopping member still served its peers
 	Took            float64
 	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
 
+	FirstStop      float64      `json:",omitempty"` // until the first pod was deleted
 	LastEviction   float64      `json:",omitempty"` // of a drain
 	WithoutWrites  float64      `json:",omitempty"`
-	Serial, Recipe upgrade.Felt `json:",omitzero"` // older runs lack them
-	Restarts       []restart    `json:",omitempty"`
+	Serial, Recipe upgrade.Felt `json:",omitzero"`
 	Recovery
 }
 
@@ -92,7 +92,10 @@ func readRuns(docs string) (all runs, err error) {
 	}
 }
 
-// publish saves the runs and updates the figures in docs/evidence.md.
+// readme repeats the headline. Its path begins in the folder docs.
+const readme = "../README.md"
+
+// publish saves the runs and updates the figures in docs/evidence.md and the README.
 func publish(docs string, all runs) error {
 	var text bytes.Buffer
 	lines := json.NewEncoder(&text)
@@ -109,5 +112,5 @@ func publish(docs string, all runs) error {
 			return err
 		}
 	}
-	return nil
+	return measure.ReplaceFigures(filepath.Join(docs, readme), headlinePlace, headlineTable(all))
 }

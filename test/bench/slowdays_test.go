@@ -34,8 +34,8 @@ func TestEachRowHasASavedRun(t *testing.T) {
 // pair returns the two runs of a slow day.
 func pair(d day, native, ours float64) runs {
 	s := scenario{d, dnscache.CoreDNS}
-	return runs{{Row: s.rows()[0].String(), MemberDown: new(native + 21), PeerDown: &native, Replaced: 3, Took: 170},
-		{Row: s.rows()[1].String(), MemberDown: new(ours + 21), PeerDown: &ours, Replaced: 3, Took: 180}}
+	return runs{{Row: s.rows()[0].String(), MemberDown: native + 21, PeerDown: native, Replaced: 3, Took: 170},
+		{Row: s.rows()[1].String(), MemberDown: ours + 21, PeerDown: ours, Replaced: 3, Took: 180}}
 }
 
 func TestOnASlowDayAMemberMayBeDownForAQuarterOfTheNativeTime(t *testing.T) {
@@ -53,7 +53,7 @@ func TestOnASlowDayAMemberMayBeDownForAQuarterOfTheNativeTime(t *testing.T) {
 func TestBothDurationsIncludeTheLastThirtySeconds(t *testing.T) {
 	for d, allowed := range map[day]float64{healthyUpgrade: 230, slowPull: 180} {
 		both := pair(d, 100, 10)
-		both[1].Took = allowed
+		both[1].Took, both[1].FirstStop = allowed, 40
 		if err := missedTargets(both); err != nil {
 			t.Error(err)
 		}
@@ -62,11 +62,22 @@ func TestBothDurationsIncludeTheLastThirtySeconds(t *testing.T) {
 	}
 }
 
+func TestWithEqualWaitsAHealthyUpgradeMayTakeThreePercentLonger(t *testing.T) {
+	both := pair(healthyUpgrade, 10, 10)
+	both[0].Took, both[0].FirstStop = 166, 1 // 200 with the waits
+	both[1].Took, both[1].FirstStop = 213, 7
+	if err := missedTargets(both); err != nil {
+		t.Error(err)
+	}
+	both[1].Took++
+	checkContains(t, table(both), "with equal waits | 200 | 207 |", "with equal waits, the rollout took 1.035 times")
+}
+
 func TestTheTablesHideNoMachineNoMissingRunAndNoMissedTarget(t *testing.T) {
 	all := pair(slowPull, 100, 30)
 	all[0].Machine, all[1].Machine = "first", "second"
-	checkContains(t, table(all), "native side | 1 | 200 | 180 | 0.90 | 0.90 |", "graceful stop | 1 | 100 | 30 | 0.30 | 0.25 |",
-		"| duration by the clock | 1 | 170 | 180 | 1.06 | none |", "ran on: first; and second.",
+	checkContains(t, table(all), "native side | 200 | 180 | 0.90 | 0.90 |", "graceful stop | 100 | 30 | 0.30 | 0.25 |",
+		"| 170 / **180** |", "ran on: first; and second.",
 		"No run is saved for: "+string(lateNode), "- missed target: "+string(slowPull))
 }
 

@@ -21,6 +21,13 @@ const maxDownRatio = 0.25
 // maxSettledRatio has the targets for the duration with the recommended installation.
 var maxSettledRatio = map[day]float64{healthyUpgrade: 1.15, slowPull: 0.9}
 
+// maxEqualRatio is the target for a healthy upgrade in which both sides wait equally.
+const maxEqualRatio = 1.03
+
+// equalWaits is what etcdroll waits after its first stop, and the native update does not, in seconds: the cool-down of
+// the last pod, and the pause after the one leader move in that time.
+const equalWaits = 30 + 5
+
 // maxRecipeWrite is the target for a client with the recipe of the manual, in seconds.
 const maxRecipeWrite = 0.25
 
@@ -44,7 +51,7 @@ func missedTargets(all runs) error {
 		check(r.Replaced <= 1, "%s: etcdroll went on, and replaced %d pods", r.Row, r.Replaced)
 	}
 	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day.harmful() })...) {
-		check(r.Replaced == 0 && *r.MemberDown == 0, "%s: a member was down for %.1f s, and %d pods were replaced", r.Row, *r.MemberDown, r.Replaced)
+		check(r.Replaced == 0 && r.MemberDown == 0, "%s: a member was down for %.1f s, and %d pods were replaced", r.Row, r.MemberDown, r.Replaced)
 		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
 	}
 	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day == nodeUpgrade })...) {
@@ -73,7 +80,21 @@ func missedTargets(all runs) error {
 			check(ratio <= maxSettledRatio[s.day], "%s: the rollout took %.3f times as long as the %s", s, ratio, peer)
 		}
 	}
+	if native, ours := withEqualWaits(all); native > 0 {
+		check(ours/native <= maxEqualRatio, "%s: with equal waits, the rollout took %.3f times as long as the %s", healthyUpgrade, ours/native, peer)
+	}
 	return errors.Join(missed...)
+}
+
+// withEqualWaits returns the median durations of a healthy upgrade from the first stop on, or zeros. That leaves out the
+// first rehearsal, which the native update does not have.
+func withEqualWaits(all runs) (native, ours float64) {
+	rows := on(healthyUpgrade)[0].rows()
+	if len(all.of(rows[0])) == 0 || len(all.of(rows[1])) == 0 {
+		return 0, 0
+	}
+	sinceFirstStop := func(r run) float64 { return r.Took - r.FirstStop }
+	return all.of(rows[0]).median(sinceFirstStop) + equalWaits, all.of(rows[1]).median(sinceFirstStop)
 }
 
 // downRatio divides etcdroll's time with a member down by the native update's, on a slow day.
@@ -82,13 +103,13 @@ func downRatio(all runs, s scenario) (ratio float64, measured bool) {
 		return 0, false
 	}
 	native, ours := all.of(s.rows()[0]), all.of(s.rows()[1])
-	if len(ours) == 0 || len(native) == 0 || ours[0].PeerDown == nil || native[0].PeerDown == nil {
+	if len(ours) == 0 || len(native) == 0 {
 		return 0, false
 	}
 	return ours.median(peerDown) / native.median(peerDown), true
 }
 
-func peerDown(r run) float64 { return *r.PeerDown }
+func peerDown(r run) float64 { return r.PeerDown }
 
 // settledRatio divides the median durations, both until the last pod has been Ready for 30 seconds. etcdroll's run ends
 // after that cool-down, and the native one before its minReadySeconds.

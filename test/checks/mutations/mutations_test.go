@@ -88,7 +88,7 @@ func TestTheDocumentsAreGeneratedFromTheList(t *testing.T) {
 	if written, err := os.ReadFile("README.md"); err != nil || string(written) != text {
 		t.Errorf("README.md is outdated (%v): run make generate", err)
 	}
-	number := fmt.Sprintf("Yes. We remove %d safety rules from etcdroll, one at a time. Each time, a test must fail.\n", len(All))
+	number := fmt.Sprintf("We remove %d safety rules from etcdroll, one at a time. Each time, a test must fail.\n", len(All))
 	if err := measure.CheckFigures(filepath.Join(Root, "docs", "evidence.md"), "mutations", number, *update); err != nil {
 		t.Error(err)
 	}

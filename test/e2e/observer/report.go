@@ -34,7 +34,6 @@ type Report struct {
 	Unplanned           int // all others; if the term rises by two, they count as two
 
 	Replaced         []Replacement
-	Restarts         []Restart
 	Deletions        map[int]int   // how often each pod was deleted, by index
 	LeadersTakenDown []string      // pods that Kubernetes could replace, or that were deleted, while their member was the leader
 	MaxPodsDown      int           // how many pods were not Ready at the same time; it counts only after all pods were Ready once
@@ -110,11 +109,6 @@ func (o *Observer) Report(from Mark) (Report, error) {
 	r.MaxMembersDown = maxAbsent(findAbsences(samples, from.at))
 	r.MemberDown = timeWithAMemberDown(samples, r.From, r.To, Sample.Answered)
 	r.PeerDown = timeWithAMemberDown(samples, r.From, r.To, Sample.servesPeers)
-	for _, replaced := range r.Replaced {
-		if restart, complete := restartOf(replaced, o.pods, samples); complete {
-			r.Restarts = append(r.Restarts, restart)
-		}
-	}
 	return r, nil
 }
 

@@ -23,7 +23,7 @@ const (
 	machine         = "machine"
 )
 
-var inDocument = []string{peakOfThree, peakOfNine, medianStep, rolloutRequests, processorOfNine, startTime}
+var inDocument = []string{peakOfThree, peakOfNine, rolloutRequests}
 
 const figuresFile = "evidence/footprint.csv" // one line for each figure
 

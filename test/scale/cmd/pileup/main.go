@@ -1,5 +1,5 @@
 // Command pileup measures how many requests are under way behind a broker while many StatefulSets change together, and
-// how long they take. It writes a table into docs/evidence.md.
+// how long they take. It prints a table, and fails if a target is missed.
 //
 // The API server, the trigger and the function's handler are real. The packages fleet and fakebroker replace the rest.
 package main
@@ -37,17 +37,12 @@ var sizes = []int{8, 80}
 
 func main() {
 	cluster.RunProgram(func(ctx context.Context, c *cluster.Cluster) error {
-		root, err := cluster.RepoRoot(ctx)
-		if err != nil {
-			return err
-		}
 		results, err := measureAll(ctx, c)
 		if err != nil {
 			return err
 		}
 		fmt.Print(table(results))
-		err = measure.ReplaceFigures(filepath.Join(root, "docs", "evidence.md"), "pileup", table(results))
-		return errors.Join(err, missedTargets(results))
+		return missedTargets(results)
 	})
 }
 
