@@ -62,6 +62,16 @@ func TestWhatTheStatefulSetsShareIsNotReadForEachOfThem(t *testing.T) {
 	}
 }
 
+func TestTheListAsksOnceForThePodsOfAServiceThatNoStatefulSetExplains(t *testing.T) {
+	without, with := fleetOf(t, 5), fleetOf(t, 5)
+	with.add(t, clientService(t, "tier: store", "port: 2379"))
+	without.run(t, "status")
+	with.run(t, "status")
+	if more := with.requests("list", "pods") - without.requests("list", "pods"); more != 1 {
+		t.Errorf("%d more requests", more)
+	}
+}
+
 func TestDoctorNamesEachStatefulSetOfAFleetInOrder(t *testing.T) {
 	_, findings := findingsOf(t, fleetOf(t, 40), "doctor")
 	texts := lookup.Map(ofCheck(findings, "Budgets"), func(f check.Finding) string { return f.What })

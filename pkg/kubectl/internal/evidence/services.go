@@ -99,6 +99,8 @@ func belongsToOthers(ctx context.Context, c *plugin.Cluster, s *corev1.Service, 
 		return true
 	}
 	selected := metav1.ListOptions{LabelSelector: labels.Set(s.Spec.Selector).String(), Limit: 1}
-	pods, err := c.Client.CoreV1().Pods(s.Namespace).List(ctx, selected)
+	pods, err := plugin.Shared(c, "a pod of Service "+s.Name, func() (*corev1.PodList, error) {
+		return c.Client.CoreV1().Pods(s.Namespace).List(ctx, selected)
+	})
 	return err == nil && len(pods.Items) > 0
 }

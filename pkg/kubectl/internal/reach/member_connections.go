@@ -3,12 +3,10 @@ package reach
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"strconv"
 	"sync"
-	"syscall"
-	"time"
+	"sync/atomic"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
@@ -35,7 +33,9 @@ type connector struct {
 	direct  func(ctx context.Context, network, address string) (net.Conn, error)
 	forward dialPod // through the API server
 
-	unreachable sync.Map // has the addresses that need a port-forward, so that they are not tried again
+	unreachable    sync.Map     // has the addresses that need a port-forward, so that they are not tried again
+	notOnLocalhost sync.Map     // has the addresses whose pods refuse a port-forward
+	wrongTurns     atomic.Int32 // counts those addresses
 }
 
 func NewConnector(via string, forward dialPod) *connector {
@@ -56,7 +56,12 @@ func (c *connector) Members(limits snapshot.Limits) members.API {
 
 // Probe reads the state of the members, through port-forwards where this is necessary.
 func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
-	return m.Prober.Probe(ctx, lookup.Map(endpoints, m.withDial), who)
+	before := m.wrongTurns.Load()
+	reading := m.Prober.Probe(ctx, lookup.Map(endpoints, m.withDial), who)
+	if m.wrongTurns.Load() != before { // the address of such a pod may only have been slow
+		return m.Prober.Probe(ctx, lookup.Map(endpoints, m.withDial), who)
+	}
+	return reading
 }
 
 // Hashes reads the hashes of the members, through port-forwards where this is necessary.
@@ -98,59 +103,6 @@ func (c *connector) withDial(e etcd.Endpoint) etcd.Endpoint {
 		return c.dialAuto(ctx, e, port)
 	}
 	return e
-}
-
-const (
-	// headStart spares the API server a port-forward to a pod that can be reached, which answers within milliseconds.
-	headStart = 100 * time.Millisecond
-	// directTimeout is how long to try the pod's address if the port-forward fails.
-	directTimeout = 700 * time.Millisecond
-)
-
-// dialAuto takes the pod's address or a port-forward, whichever connects first. From far away, the pod's address still
-// wins if it works, because a port-forward needs several round trips.
-func (c *connector) dialAuto(ctx context.Context, e etcd.Endpoint, port int) (net.Conn, error) {
-	directCtx, stopDirect := context.WithTimeout(ctx, directTimeout)
-	defer stopDirect()
-	forwarded := make(chan dialed, 1)
-	forward := func() {
-		conn, err := c.forward(ctx, e.PodName, port)
-		forwarded <- dialed{conn, err}
-		if err == nil {
-			stopDirect()
-		}
-	}
-	race := time.AfterFunc(headStart, forward)
-	conn, err := c.direct(directCtx, "tcp", e.Address)
-	hasRaced := !race.Stop()
-	// If the pod refuses the connection, its address works. A port-forward would not help.
-	refused := errors.Is(err, syscall.ECONNREFUSED)
-	if err == nil || refused || ctx.Err() != nil {
-		if hasRaced {
-			go closeUnused(forwarded)
-		}
-		return conn, err
-	}
-	if !hasRaced {
-		forward()
-	}
-	other := <-forwarded
-	if other.err != nil {
-		return nil, asDialError(fmt.Errorf("%w; and through the API server: %w", err, other.err))
-	}
-	c.unreachable.Store(e.Address, true)
-	return other.conn, nil
-}
-
-type dialed struct {
-	conn net.Conn
-	err  error
-}
-
-func closeUnused(forwarded <-chan dialed) {
-	if unused := <-forwarded; unused.err == nil {
-		_ = unused.conn.Close()
-	}
 }
 
 // asDialError makes the probe quote the whole error, as a failure to connect.
