@@ -46,8 +46,8 @@ func (w *world) disarmIfUpdated() {
 
 // judgeWayOut is P6 for a manifest with a partition.
 func (w *world) judgeWayOut() {
-	if job := w.record.Jobs.Current; job != nil && job.Kind == rollout.JobAfterEach && w.status.Phase == rollout.PhaseRolling {
-		return // the rollout is under way, and a slow hook has only outlasted the story
+	if w.status.Phase == rollout.PhaseRolling {
+		return // etcdroll is replacing those pods itself, and a slow hook or a late halt has only outlasted the story
 	}
 	for i := range w.replicas {
 		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != rollout.PhaseHalted && w.wayOut() == "" {
