@@ -96,7 +96,7 @@ func TestThePageOfThePluginNamesEachCheckOfDoctor(t *testing.T) {
 	ofDoctor, err := filepath.Glob(root + "pkg/kubectl/internal/command/doctor/*.go")
 	files = append(files, ofDoctor...)
 	must(t, err)
-	check, names := regexp.MustCompile(`(?:\brecord\(|\bCheck: )"([A-Z]\w+)"`), map[string]bool{}
+	check, names := regexp.MustCompile(`(?:\b(?:record|named)\(|\bCheck: )"([A-Z]\w+)"`), map[string]bool{}
 	for _, file := range files {
 		if !strings.HasSuffix(file, "_test.go") {
 			for _, found := range check.FindAllSubmatch(read(t, strings.TrimPrefix(file, root)), -1) {
