@@ -2,10 +2,8 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -25,24 +23,10 @@ type timings []timing
 
 const timingsFile, timingsPlace = "evidence/commands.json", "commands"
 
-func readTimings(docs string) (all timings, err error) {
-	text, err := os.ReadFile(filepath.Join(docs, timingsFile))
-	if err != nil {
-		return nil, err
-	}
-	err = json.Unmarshal(text, &all)
-	return all, err
-}
+func readTimings(docs string) (timings, error) { return readSaved[timings](docs, timingsFile) }
 
 func (all timings) publish(docs string) error {
-	text, err := json.MarshalIndent(all, "", " ")
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(docs, timingsFile), append(text, '\n'), 0o644); err != nil {
-		return err
-	}
-	return measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), timingsPlace, all.worstRows())
+	return errors.Join(save(docs, timingsFile, all), measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), timingsPlace, all.worstRows()))
 }
 
 // worstRows has the slowest call for each target.

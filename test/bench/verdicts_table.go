@@ -1,10 +1,8 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,26 +26,12 @@ const (
 	verdictsPlace = "verdicts"
 )
 
-func readVerdicts(docs string) (all verdictRuns, err error) {
-	text, err := os.ReadFile(filepath.Join(docs, verdictsFile))
-	if err != nil {
-		return nil, err
-	}
-	if err := json.Unmarshal(text, &all); err != nil {
-		return nil, fmt.Errorf("read %s: %w", verdictsFile, err)
-	}
-	return all, nil
+func readVerdicts(docs string) (verdictRuns, error) {
+	return readSaved[verdictRuns](docs, verdictsFile)
 }
 
 func (all verdictRuns) publish(docs string) error {
-	text, err := json.MarshalIndent(all, "", " ")
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(docs, verdictsFile), append(text, '\n'), 0o644); err != nil {
-		return err
-	}
-	return measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), verdictsPlace, all.table())
+	return errors.Join(save(docs, verdictsFile, all), measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), verdictsPlace, all.table()))
 }
 
 // times returns those of one row, the shortest first.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -82,12 +83,14 @@ func (refusedForward) Read([]byte) (int, error) {
 
 func TestAUselessPortForwardDoesNotHideAnAddressThatIsSlower(t *testing.T) {
 	member := startMember(t, 0xa0)
+	var hasForwarded atomic.Bool
 	connector := NewConnector(ViaAuto, func(context.Context, string, int) (net.Conn, error) {
+		hasForwarded.Store(true)
 		conn, err := net.Dial("tcp", member)
 		return refusedForward{conn}, err
 	})
 	connector.direct = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if connector.wrongTurns.Load() == 0 { // so slow that the port-forward wins
+		if !hasForwarded.Load() { // so slow that the port-forward wins
 			<-ctx.Done()
 		}
 		return new(net.Dialer).DialContext(ctx, network, address)

@@ -163,7 +163,7 @@ func HealthOf(set *appsv1.StatefulSet, o roll.Observed) Health {
 		return Health{AllUp, "writes work"}
 	case serving < quorum.OfList(voters):
 		// The read has needed a quorum, so more members are up than this command has seen.
-		return Health{NoneToSpare, fmt.Sprintf("writes work, but this command could read only %d of %d members", serving, all)}
+		return Health{NoneToSpare, fmt.Sprintf("writes work (this command could read only %d of %d members)", serving, all)}
 	case serving-1 < quorum.OfList(voters):
 		return Health{NoneToSpare, up}
 	default:

@@ -46,7 +46,7 @@ func table(results []result) string {
 		fmt.Fprintf(&b, "| %d | %d | %d | %.1f s | %.1f s | %.0f s |\n",
 			r.sets, r.load.AtOnce, r.load.ForOneSet, r.load.Longest.Seconds(), r.queued.Seconds(), r.took.Seconds())
 	}
-	if len(results) > 0 { // no file keeps these results, so the page names their machine
+	if len(results) > 0 {
 		fmt.Fprintf(&b, "\nThese runs were made on: %s.\n", results[0].machine)
 	}
 	return b.String()
