@@ -13,23 +13,22 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
-var (
-	withRehearsal = map[string]any{"rehearse": true}
-	withHook      = map[string]any{"hooks": map[string]any{"before": "etcd-snapshot"}}
-)
-
 func startRolloutWith(t *testing.T, p *product.Installation, settings map[string]any) {
 	config := etcdset.ShortTimeouts()
 	maps.Copy(config, settings)
 	must(t, manageOneMember(t, p, config, nil).Edit(t.Context(), etcdset.WithEnv("ROLLOUT", "1")))
 }
 
-// checkJobIsRefused returns a check that a rollout with these settings is blocked, and names the right and the chart's value.
-func checkJobIsRefused(settings map[string]any) func(*testing.T, *product.Installation, right) {
-	return func(t *testing.T, p *product.Installation, r right) {
-		startRolloutWith(t, p, settings)
-		waitForMessage(t, p, "JobRefused", "jobs: true", "cannot "+r.verb, strconv.Quote(r.resource))
-	}
+// checkRehearsalIsRefused checks that a rollout is blocked, and names the right and the chart's value.
+func checkRehearsalIsRefused(t *testing.T, p *product.Installation, r right) {
+	startRolloutWith(t, p, map[string]any{"rehearse": true})
+	waitForMessage(t, p, "JobRefused", "jobs: true", "cannot "+r.verb, strconv.Quote(r.resource))
+}
+
+// The right to read a CronJob comes from another value of the chart, which lists each by name.
+func checkHookIsRefused(t *testing.T, p *product.Installation, _ right) {
+	startRolloutWith(t, p, map[string]any{"hooks": map[string]any{"before": "etcd-snapshot"}})
+	waitForMessage(t, p, "JobRefused", "may not read the CronJob", "add etcd-snapshot to cronJobs")
 }
 
 // checkJobIsLeft checks that a Job which etcdroll cannot delete is named in the log.

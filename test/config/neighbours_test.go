@@ -34,19 +34,26 @@ func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T)
 	if !hasMutatingPolicies(t) {
 		t.Skip("this Kubernetes has no MutatingAdmissionPolicy v1")
 	}
-	ns, u := newNamespace(t), newUser(t)
+	if !shared.OnNodes() {
+		t.Skip("a test cannot load images into the nodes of this cluster")
+	}
+	must(t, product.LoadImages(t.Context(), shared))
+	e := newBareEtcd(t)
+	ns, u := e.set.Namespace, e.user
 	u.types("go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll")
-	installChart(u, ns, "functionChanges=false")
+	// If etcdroll did not run, status would name only that.
+	u.types("helm install etcdroll deploy/charts/etcdroll --wait --namespace " + ns + " --set " + noProtections)
+	e.awaitConverged()
+	generation := func() string { return u.types("kubectl get statefulset etcd -o jsonpath={.metadata.generation} -n " + ns) }
+	before := generation()
 	u.types("kubectl create role editor --verb=get,list,patch --resource=pods,statefulsets,deployments,rolebindings -n " + ns)
 	u.types("kubectl create rolebinding editor --role=editor --user=editor -n " + ns)
-	m := newManifest(t, ns, "etcd").withPartition(3)
-	m.send("create", 3)
 
 	doctorFinds := func(flags string, severity, code string) (found product.Finding) {
 		t.Helper()
 		defer func() { t.Logf("%+v", found) }()
 		eventually(t, "doctor does not report "+code, func() bool {
-			out, _ := u.tries("kubectl-etcdroll doctor -o json -n " + ns + " " + flags) // it also misses the pods of etcdroll
+			out, _ := u.tries("kubectl-etcdroll doctor -o json -n " + ns + " " + flags)
 			var report struct{ Checks []product.Finding }
 			if err := json.NewDecoder(strings.NewReader(out)).Decode(&report); err != nil {
 				t.Fatalf("%v\n%s", err, out)
@@ -89,7 +96,7 @@ func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T)
 	if out := status("etcd"); strings.Contains(out, field) {
 		t.Errorf("status blames a rule that exempts the function:\n%s", out)
 	}
-	if generation := m.live().Generation; generation != 1 {
-		t.Errorf("a command has changed the StatefulSet: its generation is %d", generation)
+	if now := generation(); now != before {
+		t.Errorf("a command has changed the StatefulSet: its generation is %s, not %s", now, before)
 	}
 }

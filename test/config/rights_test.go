@@ -45,11 +45,11 @@ var checksWithoutRight = map[right]func(*testing.T, *product.Installation, right
 	{"etcdroll-roll-fn", "persistentvolumeclaims", "get"}:             checkNoPodIsDeleted,
 	{"etcdroll-set-current-revision", "statefulsets/status", "patch"}: checkRepairCommandIsShown,
 
-	{"etcdroll-jobs", "jobs", "create"}:  checkJobIsRefused(withRehearsal),
-	{"etcdroll-jobs", "jobs", "get"}:     checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "jobs", "create"}:  checkRehearsalIsRefused,
+	{"etcdroll-jobs", "jobs", "get"}:     checkRehearsalIsRefused,
 	{"etcdroll-jobs", "jobs", "delete"}:  checkJobIsLeft,
-	{"etcdroll-jobs", "cronjobs", "get"}: checkJobIsRefused(withHook),
-	{"etcdroll-jobs", "pods", "list"}:    checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "cronjobs", "get"}: checkHookIsRefused,
+	{"etcdroll-jobs", "pods", "list"}:    checkRehearsalIsRefused,
 }
 
 func allRights(ns string) overlay.Overlay {
