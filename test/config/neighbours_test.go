@@ -44,7 +44,9 @@ func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T)
 	// If etcdroll did not run, status would name only that.
 	u.types("helm install etcdroll deploy/charts/etcdroll --wait --namespace " + ns + " --set " + noProtections)
 	e.awaitConverged()
-	generation := func() string { return u.types("kubectl get statefulset etcd -o jsonpath={.metadata.generation} -n " + ns) }
+	generation := func() string {
+		return u.types("kubectl get statefulset etcd -o jsonpath={.metadata.generation} -n " + ns)
+	}
 	before := generation()
 	u.types("kubectl create role editor --verb=get,list,patch --resource=pods,statefulsets,deployments,rolebindings -n " + ns)
 	u.types("kubectl create rolebinding editor --role=editor --user=editor -n " + ns)
