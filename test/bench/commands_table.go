@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
-
-	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // timing has the runs of one call, in seconds.
@@ -26,7 +23,7 @@ const timingsFile, timingsPlace = "evidence/commands.json", "commands"
 func readTimings(docs string) (timings, error) { return readSaved[timings](docs, timingsFile) }
 
 func (all timings) publish(docs string) error {
-	return errors.Join(save(docs, timingsFile, all), measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), timingsPlace, all.worstRows()))
+	return save(docs, timingsFile, all, timingsPlace, all.worstRows())
 }
 
 // worstRows has the slowest call for each target.

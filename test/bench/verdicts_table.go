@@ -3,11 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/etcdroll/etcdroll/test/lib/measure"
 )
 
 // verdictRun is the time from one apply to the end of kubectl etcdroll wait, in seconds.
@@ -31,7 +28,7 @@ func readVerdicts(docs string) (verdictRuns, error) {
 }
 
 func (all verdictRuns) publish(docs string) error {
-	return errors.Join(save(docs, verdictsFile, all), measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), verdictsPlace, all.table()))
+	return save(docs, verdictsFile, all, verdictsPlace, all.table())
 }
 
 // times returns those of one row, the shortest first.
