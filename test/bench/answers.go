@@ -51,9 +51,9 @@ func serialTable(all runs) string {
 	rows := allRows(func(r row) bool { return r.day == leaderMoves || r.day == muchData })
 	return rangeTable(all, rows, "what happens", func(r row) string { return string(r.day) }, tookColumn,
 		column{"slowest write, seconds", "%.2f", func(r run) float64 { return r.Serial.Slowest }},
-		column{"with the recipe", "%.2f", func(r run) float64 { return r.Recipe.Slowest }},
+		column{"slowest with the recipe", "%.2f", func(r run) float64 { return r.Recipe.Slowest }},
 		count("failed writes", func(r run) int { return r.Serial.Failed }),
-		count("with the recipe", func(r run) int { return r.Recipe.Failed }))
+		count("failed with the recipe", func(r run) int { return r.Recipe.Failed }))
 }
 
 func faultsTable(all runs) string {
