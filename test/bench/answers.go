@@ -115,7 +115,7 @@ func targetsText(all runs) string {
 	if missed := missedTargets(all); missed != nil {
 		text += "- " + strings.ReplaceAll(missed.Error(), "\n", "\n- ") + "\n"
 	}
-	return cmp.Or(text, "The runs on this page meet each target.\n")
+	return cmp.Or(text, "The rollouts and drains on this page meet each target.\n")
 }
 
 func tableHead(cells string) string {

@@ -33,6 +33,10 @@ func main() {
 	flag.BoolVar(&o.onlyVerdicts, "verdicts", false, "measure only the time from a mistake to the failed wait, and keep all other runs")
 	flag.BoolVar(&o.onlyCommands, "commands", false, "time only the commands, an eviction and a resume, and keep all other runs")
 	flag.Parse()
+	if flag.NArg() > 0 { // a flag without its dash must not start a new benchmark, which replaces the saved runs
+		fmt.Fprintf(os.Stderr, "unexpected argument %q; -help lists the flags\n", flag.Arg(0))
+		os.Exit(2)
+	}
 	if err := o.execute(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

@@ -95,7 +95,7 @@ func CheckFigures(file, name, text string, update bool) error {
 		}
 	}
 	document, err := os.ReadFile(file)
-	if err == nil && !strings.Contains(string(document), text) {
+	if err == nil && !strings.Contains(string(document), "-->\n\n"+text+"\n<!-- end of "+name+" -->") {
 		err = fmt.Errorf("%s has other figures: run make generate", file)
 	}
 	return err

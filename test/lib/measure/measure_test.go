@@ -69,6 +69,11 @@ func TestOnlyTheFiguresWithTheNameAreReplaced(t *testing.T) {
 	if text, err := os.ReadFile(file); err != nil || string(text) != begin+"\nnew\n\n"+end {
 		t.Errorf("%s (%v)", text, err)
 	}
+	for _, part := range []string{"ew\n", "ne"} {
+		if CheckFigures(file, "chaos", part, false) == nil {
+			t.Errorf("a document that has more than %q causes no error", part)
+		}
+	}
 	if ReplaceFigures(file, "footprint", "new\n") == nil {
 		t.Error("a document without a place for the figures causes no error")
 	}
