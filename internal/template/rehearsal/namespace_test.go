@@ -70,8 +70,29 @@ func fillIn(list *corev1.ResourceList, from corev1.ResourceList) (added []string
 }
 
 func sumsOf(pod *corev1.Pod) corev1.ResourceRequirements {
-	var options resources.PodResourcesOptions
-	return corev1.ResourceRequirements{Requests: resources.PodRequests(pod, options), Limits: resources.PodLimits(pod, options)}
+	limits := corev1.ResourceList{}
+	var runAlone []corev1.Container // in these tests, no such init container follows a sidecar
+	for i, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
+		if i >= len(pod.Spec.Containers) && c.RestartPolicy == nil {
+			runAlone = append(runAlone, c)
+			continue
+		}
+		for name, amount := range c.Resources.Limits.DeepCopy() {
+			amount.Add(limits[name])
+			limits[name] = amount
+		}
+	}
+	for _, c := range runAlone {
+		for name, amount := range c.Resources.Limits {
+			if sum, has := limits[name]; !has || amount.Cmp(sum) > 0 {
+				limits[name] = amount
+			}
+		}
+	}
+	if whole := pod.Spec.Resources; whole != nil {
+		maps.Copy(limits, whole.Limits)
+	}
+	return corev1.ResourceRequirements{Requests: resources.PodRequests(pod, resources.PodResourcesOptions{}), Limits: limits}
 }
 
 func brokenRules(item corev1.LimitRangeItem, r corev1.ResourceRequirements) (list []string) {

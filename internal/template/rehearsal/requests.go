@@ -20,8 +20,17 @@ func requestsOf(spec *corev1.PodSpec) corev1.ResourceList {
 	return resources.PodRequests(pod, resources.PodResourcesOptions{ExcludeOverhead: true})
 }
 
+// limitsOf adds up the limits like requests, as a LimitRange does. resources.PodLimits has the kubelet's view instead, in
+// which one container without a limit leaves the whole pod without.
 func limitsOf(spec *corev1.PodSpec) corev1.ResourceList {
-	return resources.PodLimits(&corev1.Pod{Spec: *spec}, resources.PodResourcesOptions{ExcludeOverhead: true})
+	spec = spec.DeepCopy()
+	for _, c := range podspec.ContainersOf(spec) {
+		c.Resources.Requests = c.Resources.Limits
+	}
+	if whole := spec.Resources; whole != nil {
+		whole.Requests = whole.Limits
+	}
+	return requestsOf(spec)
 }
 
 // withDefaults returns the requests as a pod gets them: a limit is also the request, unless there is one.
