@@ -38,11 +38,11 @@ check_tools() {
 # warn_of_old_go is needed because the images contain Go's own HTTP server and TLS, and go.mod names only the oldest Go
 # that works. Raise the patch here when Go fixes something that they use.
 warn_of_old_go() {
-  local installed fixed=11
+  local installed fixed=4
   installed=$(go env GOVERSION)
-  if [[ $installed =~ ^go1\.26\.([0-9]+) ]] && ((BASH_REMATCH[1] < fixed)); then
+  if [[ $installed =~ ^go1\.27\.([0-9]+) ]] && ((BASH_REMATCH[1] < fixed)); then
     echo "make install: warning: $installed lacks security fixes in its standard library, which the images contain." \
-      "Update Go, or let it fetch a newer one: export GOTOOLCHAIN=go1.26.$fixed" >&2
+      "Update Go, or let it fetch a newer one: export GOTOOLCHAIN=go1.27.$fixed" >&2
   fi
 }
 

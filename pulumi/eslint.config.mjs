@@ -1,12 +1,8 @@
 import { readFileSync } from "node:fs";
-import { fileURLToPath, URL } from "node:url";
-import util from "node:util";
+import { URL } from "node:url";
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import typescript from "typescript-eslint";
-
-// ESLint needs this to print a finding, and the Node of Debian 12 and Ubuntu 24.04 lacks it.
-util.styleText ??= (_style, text) => text;
 
 // test/lint/new-files.sh explains this list.
 const oldFiles = readFileSync(new URL("../test/lint/old-files.txt", import.meta.url), "utf8")
@@ -17,7 +13,7 @@ const oldFiles = readFileSync(new URL("../test/lint/old-files.txt", import.meta.
 export default defineConfig(globalIgnores(["dist", "build", ...oldFiles]), js.configs.recommended, {
   files: ["**/*.ts"],
   extends: [typescript.configs.recommendedTypeChecked],
-  languageOptions: { parserOptions: { project: ["tsconfig.test.json", "tsconfig.example.json"], tsconfigRootDir: fileURLToPath(new URL(".", import.meta.url)) } },
+  languageOptions: { parserOptions: { project: ["tsconfig.test.json", "tsconfig.example.json"], tsconfigRootDir: import.meta.dirname } },
   rules: {
     "@typescript-eslint/no-explicit-any": "error",
     "@typescript-eslint/no-floating-promises": [

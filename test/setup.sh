@@ -14,7 +14,7 @@ is_root() { [[ $(id -u) == 0 ]]; }
 # Each program that the nodes or the tests run, with its package.
 needed=(runc:runc nft:nftables ip:iproute2 sysctl:procps mount:mount nsenter:util-linux unshare:util-linux script:bsdutils tar:tar git:git)
 
-# with.sh takes npm and ShellCheck from conda-forge if it can, and promtool.sh takes promtool from apt.
+# with.sh takes ShellCheck and Node.js from conda-forge if it can; Debian's Node.js is too old. promtool.sh takes promtool from apt.
 has_conda() { has micromamba || has mamba || has conda; }
 
 case $target in
@@ -27,7 +27,7 @@ test-vm)
 test-network-policies) needed+=(iptables:iptables ipset:ipset) ;;
 test-argocd-flux) needed+=(redis-check-rdb:redis-tools) ;; # Redis for Argo CD, without a service
 test-ci)
-  has_conda || needed+=(npm:npm shellcheck:shellcheck)
+  has_conda || needed+=(shellcheck:shellcheck)
   has apt-get || needed+=(promtool:promtool)
   ;;
 esac

@@ -19,7 +19,9 @@ jobs:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {fetch-depth: 0} # a test builds an earlier commit
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-      with: {go-version: 1.26.x, check-latest: true}
+      with: {go-version: 1.27.x, check-latest: true}
+    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      with: {node-version: 26}
     - run: sudo env "PATH=$PATH" "HOME=$HOME" make test-pulumi # it starts Kubernetes nodes
   release:
     needs: [test, pulumi]
@@ -36,9 +38,9 @@ jobs:
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-      with: {go-version: 1.26.x, check-latest: true, cache: false} # a cache could bring in files of another workflow
+      with: {go-version: 1.27.x, check-latest: true, cache: false} # a cache could bring in files of another workflow
     - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-      with: {node-version: 24, package-manager-cache: false}
+      with: {node-version: 26, package-manager-cache: false}
     - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
     - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
     - run: make release "VERSION=$TAG" REGISTRY=ghcr.io/etcdroll NPM_REGISTRY=https://registry.npmjs.org

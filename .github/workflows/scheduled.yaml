@@ -40,7 +40,9 @@ jobs:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {fetch-depth: 0} # test-upgrade and test-pulumi build an earlier commit
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-      with: {go-version: 1.26.x, check-latest: true}
+      with: {go-version: 1.27.x, check-latest: true}
+    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      with: {node-version: 26}
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/etcdroll # the programs of the nodes
@@ -52,6 +54,6 @@ jobs:
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-      with: {go-version: 1.26.x, check-latest: true}
+      with: {go-version: 1.27.x, check-latest: true}
     - run: make demo
     - run: make kind-up kind-e2e E2E_FLAGS=-promises

@@ -24,6 +24,7 @@ function statefulSet(opts: pulumi.CustomResourceOptions = {}, change: object = {
       namespace: "prod", name: "etcd", uid: recorded.converged!.metadata!.uid!,
       labels: { "etcdroll.dev/managed": "true" }, annotations: { "pulumi.com/skipAwait": "true" }, ...change,
     },
+    spec: { selector: {}, template: {} },
   }, opts);
 }
 

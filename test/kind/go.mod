@@ -1,11 +1,11 @@
 module github.com/etcdroll/etcdroll/test/kind
 
-go 1.26.0
+go 1.27.0
 
 tool sigs.k8s.io/kind
 
 require (
-	go.yaml.in/yaml/v3 v3.0.4
+	go.yaml.in/yaml/v3 v3.0.6
 	sigs.k8s.io/kind v0.33.0
 )
 
@@ -17,8 +17,9 @@ require (
 	github.com/mattn/go-isatty v0.0.20 // indirect
 	github.com/pelletier/go-toml v1.9.5 // indirect
 	github.com/pkg/errors v0.9.1 // indirect
-	github.com/spf13/cobra v1.8.0 // indirect
-	github.com/spf13/pflag v1.0.5 // indirect
-	golang.org/x/sys v0.6.0 // indirect
-	sigs.k8s.io/yaml v1.4.0 // indirect
+	github.com/spf13/cobra v1.10.2 // indirect
+	github.com/spf13/pflag v1.1.0 // indirect
+	go.yaml.in/yaml/v2 v2.4.2 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	sigs.k8s.io/yaml v1.6.0 // indirect
 )

@@ -25,7 +25,7 @@ lint_module() {
   shift
   [[ $module == . ]] || more=('--enable=staticcheck,unused') # in the main module, make lint runs staticcheck itself
   echo "golangci-lint: $# packages in $module"
-  findings=$(cd "$root/$module" && "$root/test/with.sh" golangci-lint golangci-lint run --config="$root/.golangci.yaml" \
+  findings=$(cd "$root/$module" && "$golangci_lint" run --config="$root/.golangci.yaml" \
     ${more[@]+"${more[@]}"} --issues-exit-code=0 --path-mode=abs --show-stats=false \
     --output.text.print-issued-lines=false --output.text.colors=false "$@") || return
   # A cached finding has the path of the checkout in which it was found first, so only the end of a path counts.
@@ -39,6 +39,7 @@ scripts=$(new_files -name '*.sh' -o -path './.ci/*' -o -path './test/kind/bin/*'
 echo "shellcheck: $(wc -l <<<"$scripts") scripts"
 xargs test/with.sh shellcheck shellcheck <<<"$scripts" || failed=1
 
+golangci_lint=$(go tool -C tools -n golangci-lint) # builds it, and prints its path
 dirs=$(new_files -name '*.go' ! -path '*/testdata/*' | xargs -n1 dirname | sort -u)
 pairs=$(for dir in $dirs; do echo "$(module_of "$dir") $root/$dir"; done)
 modules=$(cut -d' ' -f1 <<<"$pairs" | sort -u)

@@ -224,7 +224,7 @@ func TestInstallRefusesBeforeItBuildsOnlyAUserWhoCannotGrantItsRoles(t *testing.
 }
 
 func TestInstallWarnsOfAGoThatLacksSecurityFixes(t *testing.T) {
-	for version, warns := range map[string]bool{"go1.26.8": true, "go1.26.10": true, "go1.26.11": false, "go1.27.5": false} {
+	for version, warns := range map[string]bool{"go1.27.0": true, "go1.27.3": true, "go1.27.4": false, "go1.27.10": false, "go1.28.0": false} {
 		w := newWorkstation(t, "production")
 		w.standIn("go", `[ "$*" != "env GOVERSION" ] || echo `+version)
 		out, _ := w.try()

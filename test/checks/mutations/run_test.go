@@ -9,7 +9,7 @@ import (
 )
 
 var smallModule = map[string]string{
-	"go.mod": "module small\n\ngo 1.26\n",
+	"go.mod": "module small\n\ngo 1.27\n",
 	"rule/rule.go": `package rule
 
 const limit = 3

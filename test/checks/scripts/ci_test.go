@@ -216,15 +216,14 @@ func TestOnlyAnOlderKubernetesSkipsTests(t *testing.T) {
 	}
 }
 
-func TestTheLinterGetsAGoThatItCanRead(t *testing.T) {
-	ours := "go" + regexp.MustCompile(`(?m)^go (\S+)`).FindStringSubmatch(read(t, "go.mod"))[1]
-	for version, want := range map[string]string{ours: "auto", "go1.99.0": ours} {
-		// This micromamba makes only the folder that follows --prefix.
-		programs := standIns(t, map[string]string{"go": "echo " + version, "micromamba": `mkdir "$5"`})
-		c := exec.CommandContext(t.Context(), "../../with.sh", "golangci-lint", "printenv", "GOTOOLCHAIN")
-		c.Env = []string{"PATH=" + programs + ":" + os.Getenv("PATH"), "ETCDROLL_CACHE=" + t.TempDir(), "GOTOOLCHAIN=auto"}
-		if out, err := c.Output(); err != nil || string(out) != want+"\n" {
-			t.Errorf("with %s, GOTOOLCHAIN is %q, want %s: %v", version, out, want, err)
+func TestAnOldNodeIsReplacedOrRefused(t *testing.T) {
+	// This micromamba makes only the folder that follows --prefix.
+	for micromamba, want := range map[string]string{`mkdir "$5"`: "/nodejs-26/bin:", "false": "Install nodejs 26"} {
+		programs := standIns(t, map[string]string{"npm": "true", "node": "false", "micromamba": micromamba})
+		c := exec.CommandContext(t.Context(), "../../with.sh", "npm", "printenv", "PATH")
+		c.Env = []string{"PATH=" + programs + ":" + os.Getenv("PATH"), "ETCDROLL_CACHE=" + t.TempDir()}
+		if out, err := c.CombinedOutput(); !strings.Contains(string(out), want) || (err != nil) != (micromamba == "false") {
+			t.Errorf("want %q: %v\n%s", want, err, out)
 		}
 	}
 }

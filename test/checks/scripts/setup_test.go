@@ -45,14 +45,14 @@ func TestRootGetsOnlyTheMissingPackages(t *testing.T) {
 }
 
 func TestMakeTestCIGetsItsToolsOrNamesThemAllAtOnce(t *testing.T) {
-	if out, err := setup(t, nil, "test-ci"); err != nil || !strings.Contains(out, "--no-remove npm shellcheck\n") {
+	if out, err := setup(t, nil, "test-ci"); err != nil || !strings.Contains(out, "--no-remove shellcheck\n") {
 		t.Errorf("on Debian without conda: %v\n%s", err, out)
 	}
 	if out, err := setup(t, map[string]string{"micromamba": "true"}, "test-ci"); err != nil || out != "" {
 		t.Errorf("with conda, nothing is installed on the machine: %v\n%s", err, out)
 	}
 	out, err := setup(t, map[string]string{"apt-get": "", "runc": ""}, "test-ci")
-	if err == nil || !strings.Contains(out, "runc npm shellcheck promtool") {
+	if err == nil || !strings.Contains(out, "runc shellcheck promtool") {
 		t.Errorf("on another Linux: %v\n%s", err, out)
 	}
 }

@@ -15,7 +15,7 @@ func builder(t *testing.T) *Builder {
 	t.Helper()
 	source := t.TempDir()
 	for file, content := range map[string]string{
-		"go.mod":  "module example.test/hello\n\ngo 1.26.0\n",
+		"go.mod":  "module example.test/hello\n\ngo 1.27.0\n",
 		"go.sum":  "",
 		"main.go": "package main\n\nvar text = \"plain\"\n\nfunc main() { println(text) }\n",
 	} {

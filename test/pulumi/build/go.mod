@@ -1,6 +1,6 @@
 module github.com/etcdroll/etcdroll/test/pulumi/build
 
-go 1.26.0
+go 1.27.0
 
 replace github.com/etcdroll/etcdroll/test/nodes => ../../nodes
 

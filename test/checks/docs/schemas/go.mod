@@ -1,6 +1,6 @@
 module github.com/etcdroll/etcdroll/test/checks/docs/schemas
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/cloudevents/sdk-go/v2 v2.16.2
@@ -14,8 +14,8 @@ require (
 	github.com/modern-go/concurrent v0.0.0-20180306012644-bacd9c7ef1dd // indirect
 	github.com/modern-go/reflect2 v1.0.3-0.20250322232337-35a7c28c31ee // indirect
 	go.uber.org/multierr v1.11.0 // indirect
-	go.uber.org/zap v1.27.1 // indirect
-	go.yaml.in/yaml/v2 v2.4.4 // indirect
+	go.uber.org/zap v1.28.0 // indirect
+	go.yaml.in/yaml/v2 v2.4.5 // indirect
 	golang.org/x/text v0.45.0 // indirect
 )
 
