@@ -21,7 +21,7 @@ import (
 func parallelWithMaxUnavailable(pods int) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
 		set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
-		maxUnavailable := intstr.FromInt(pods)
+		maxUnavailable := intstr.FromInt32(int32(pods))
 		set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = &maxUnavailable
 	}
 }

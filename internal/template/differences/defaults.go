@@ -12,6 +12,7 @@ import (
 // keeps the pull policy that a container has in the cluster, unless the earlier manifest has set it. So only those
 // containers get the default.
 func AddDerivedDefaults(spec *corev1.PodSpec, earlier corev1.PodSpec) {
+	//lint:ignore SA1019 The API server still accepts the older field.
 	spec.ServiceAccountName, spec.DeprecatedServiceAccount = cmp.Or(spec.ServiceAccountName, spec.DeprecatedServiceAccount), ""
 	for i, volume := range spec.Volumes {
 		if volume.VolumeSource == (corev1.VolumeSource{}) {

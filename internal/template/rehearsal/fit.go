@@ -147,7 +147,7 @@ func (b *builder) remove(name string) {
 	if pod.Spec.Containers[0].Name == name {
 		delete(pod.Annotations, annotationStandsFor)
 	}
-	delete(pod.Annotations, corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+name)
+	delete(pod.Annotations, appArmorPrefix+name)
 	pod.Spec.Containers = slices.DeleteFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
 	for _, field := range resourceFields(&pod.Spec) {
 		if field.ContainerName == name {

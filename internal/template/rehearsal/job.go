@@ -136,6 +136,7 @@ func build(f Facts) *builder {
 			AutomountServiceAccountToken:  new(false),
 			TerminationGracePeriodSeconds: new(int64(1)),
 
+			//lint:ignore SA1019 The API server still accepts the older field.
 			ServiceAccountName: cmp.Or(t.ServiceAccountName, t.DeprecatedServiceAccount),
 			SecurityContext:    t.SecurityContext,
 			HostUsers:          t.HostUsers,
@@ -184,7 +185,7 @@ func annotations(ofTemplate map[string]string) map[string]string {
 		"consul.hashicorp.com/connect-inject": "false",
 	}
 	for key, value := range ofTemplate {
-		if strings.HasPrefix(key, corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix) || key == "openshift.io/required-scc" {
+		if strings.HasPrefix(key, appArmorPrefix) || key == "openshift.io/required-scc" {
 			kept[key] = value
 		}
 	}

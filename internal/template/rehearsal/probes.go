@@ -49,7 +49,7 @@ func (b *builder) tryProbes(s *scratch) {
 func (s *scratch) aim(of *corev1.Probe) (aimed corev1.ProbeHandler, detail, whyNot string) {
 	host, port := podspec.AddressOf(s.etcd, of)
 	moved, isEtcd := s.listeners[port]
-	movedPort := intstr.FromInt(moved.port)
+	movedPort := intstr.FromInt32(int32(moved.port))
 	switch {
 	case of.HTTPGet != nil:
 		aimed.HTTPGet, detail = of.HTTPGet.DeepCopy(), "GET "+of.HTTPGet.Path

@@ -10,6 +10,9 @@ import (
 // A container that runs code must not switch off seccomp, AppArmor or SELinux, or the admission policy refuses the Job.
 // The containers that cannot start keep these settings, so that Pod Security still judges them.
 
+//lint:ignore SA1019 Templates still have this annotation.
+const appArmorPrefix = corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix
+
 // unconfinedTypes are those of SELinux that may act on the node. The last two are Bottlerocket's. The list is also in
 // the admission policy.
 var unconfinedTypes = []string{"spc_t", "unconfined_t", "super_t", "control_t"}
@@ -50,7 +53,7 @@ func handDownProfiles(pod *corev1.PodTemplateSpec) {
 		s.SeccompProfile = cmp.Or(s.SeccompProfile, taken.SeccompProfile)
 		s.SELinuxOptions = cmp.Or(s.SELinuxOptions, taken.SELinuxOptions)
 		// The annotation overrides the pod's profile, and must not contradict the container's.
-		if pod.Annotations[corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name] == "" {
+		if pod.Annotations[appArmorPrefix+c.Name] == "" {
 			s.AppArmorProfile = cmp.Or(s.AppArmorProfile, taken.AppArmorProfile)
 		}
 		c.SecurityContext = s

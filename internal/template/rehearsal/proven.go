@@ -38,7 +38,7 @@ func (b *builder) removeAsIn(next *builder) {
 }
 
 func (b *builder) isProven(c *corev1.Container) bool {
-	_, hasProfile := b.extra.Annotations[corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name]
+	_, hasProfile := b.extra.Annotations[appArmorPrefix+c.Name]
 	if hasProfile || !b.resourcesAreProven(c) || !b.hasItsObjects(c) {
 		return false
 	}

@@ -39,7 +39,7 @@ func usageOf(spec *corev1.PodSpec) amounts {
 	}
 	usage["pods"], usage["count/pods"] = resource.MustParse("1"), resource.MustParse("1")
 	for name, amount := range beyond(requestsOf(spec), nil) {
-		usage[string(name)], usage[requestsKey(name)] = amount.DeepCopy(), amount.DeepCopy()
+		usage[string(name)], usage[requestsKey(name)] = amount, amount
 	}
 	for name, amount := range beyond(limitsOf(spec), nil) {
 		usage[limitsKey(name)] = amount

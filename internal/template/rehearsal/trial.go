@@ -200,7 +200,7 @@ func (b *builder) withRoomForData(etcd corev1.ResourceRequirements) corev1.Resou
 	isLimited := func(c corev1.Container) bool { return !c.Resources.Limits.StorageEphemeral().IsZero() }
 	r := *etcd.DeepCopy()
 	if slices.ContainsFunc(b.extra.Spec.Containers, isLimited) {
-		limit := leastForEtcd[corev1.ResourceEphemeralStorage].DeepCopy()
+		limit := leastForEtcd[corev1.ResourceEphemeralStorage]
 		limit.Add(*r.Limits.StorageEphemeral())
 		limit.Add(*r.Requests.StorageEphemeral())
 		put(&r.Limits, corev1.ResourceEphemeralStorage, limit)

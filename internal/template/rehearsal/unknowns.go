@@ -51,6 +51,7 @@ func driverOf(volume *corev1.PersistentVolume) string {
 	switch source := volume.Spec; {
 	case source.CSI != nil:
 		return source.CSI.Driver
+	//lint:ignore SA1019 Clusters still have such volumes.
 	case source.AWSElasticBlockStore != nil: // Kubernetes hands these older volumes to the driver
 		return "ebs.csi.aws.com"
 	}

@@ -72,7 +72,7 @@ func help(t *testing.T, command ...string) string {
 		t.Fatal(problems)
 	}
 	own, _, _ := strings.Cut(out.String(), "\nGlobal Flags:")
-	own = regexp.MustCompile(`(?m)^ +-h, --help .*\n`).ReplaceAllString(own, "")
+	own = regexp.MustCompile(`(?m)^ +-h, --help\b.*\n`).ReplaceAllString(own, "")
 	return strings.TrimSuffix(own, "\nFlags:\n")
 }
 
