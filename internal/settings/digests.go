@@ -26,7 +26,7 @@ func readDigests(s *Settings, value any) error {
 		if !isText {
 			return fmt.Errorf("%s: %s", path, howToWriteDigests)
 		}
-		for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+		for word := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 			if !digest.MatchString(word) {
 				return fmt.Errorf("%s: %s is no digest: %s", path, safetext.Quoted(word), howToWriteDigests)
 			}

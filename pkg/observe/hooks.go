@@ -24,7 +24,7 @@ const hookDeadlineSeconds = 3600
 // hookJob makes a Job from the CronJob, as kubectl create job --from does.
 func hookJob(cronJob *batchv1.CronJob, wanted rollout.Job, set snapshot.Set) *batchv1.Job {
 	template := cronJob.Spec.JobTemplate.DeepCopy()
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}, Spec: template.Spec}
+	job := &batchv1.Job{Labels: template.Labels, Annotations: template.Annotations, Spec: template.Spec}
 	metav1.SetMetaDataLabel(&job.ObjectMeta, keys.LabelCronJob, cronJob.Name)
 	pod := &job.Spec.Template.ObjectMeta
 	metav1.SetMetaDataAnnotation(pod, keys.AnnotationRevision, wanted.Target)

@@ -148,7 +148,7 @@ func (b *builder) tryStart(s *scratch) {
 	c.Args, c.Env, c.Resources = s.arguments(), env, b.withRoomForData(s.etcd.Resources)
 	// etcd answers clients only once it has committed an entry. If it does not in time, the kubelet stops it, which puts
 	// the end of its log into the pod's status.
-	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, ProbeHandler: corev1.ProbeHandler{HTTPGet: s.servingRequest()}}
+	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, HTTPGet: s.servingRequest()}
 	c.VolumeMounts = configMapMounts(s.etcd, b.extra.Spec.Volumes)
 	mount(&b.extra, c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	for _, m := range s.empty {

@@ -221,7 +221,7 @@ func (in *Installation) review(ctx context.Context, namespace string, r Right) (
 	// Kubernetes puts every ServiceAccount into these groups, and a RoleBinding can name a group.
 	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + in.Namespace, "system:authenticated"}
 	review, err := in.cluster.Client.AuthorizationV1().LocalSubjectAccessReviews(namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace},
+		Namespace: namespace,
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: account, Groups: groups,
 			ResourceAttributes: &authorizationv1.ResourceAttributes{

@@ -72,10 +72,11 @@ func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, s
 func tryJobAndPod(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, spec batchv1.JobSpec) error {
 	dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
 	metav1.SetMetaDataLabel(&spec.Template.ObjectMeta, keys.LabelJob, string(rollout.JobRehearsal))
-	job, err := c.Client.BatchV1().Jobs(set.Namespace).Create(ctx, &batchv1.Job{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+	job, err := c.Client.BatchV1().Jobs(set.Namespace).Create(ctx, &batchv1.Job{
 		Name: "etcdroll-rehearsal", Labels: spec.Template.Labels,
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: set.Name, UID: set.UID}},
-	}}, dryRun)
+		Spec:            spec,
+	}, dryRun)
 	if err != nil {
 		return err
 	}

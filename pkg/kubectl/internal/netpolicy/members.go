@@ -58,7 +58,7 @@ func MemberIn(pod *corev1.Pod) Member {
 
 // SuccessorOf describes the pod that the newer template would put in the place of this one.
 func SuccessorOf(pod *corev1.Pod, older, newer corev1.PodTemplateSpec) Member {
-	next := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, Labels: NextLabels(pod, older, newer)}, Spec: newer.Spec}
+	next := corev1.Pod{Namespace: pod.Namespace, Name: pod.Name, Labels: NextLabels(pod, older, newer), Spec: newer.Spec}
 	next.Spec.Hostname, next.Spec.Subdomain = pod.Spec.Hostname, pod.Spec.Subdomain
 	m := MemberIn(&next)
 	m.Name = "the new " + pod.Name

@@ -89,9 +89,10 @@ func (e evictor) evict(ctx context.Context, pod *corev1.Pod, dryRun bool) (warni
 		request.Param("dryRun", metav1.DryRunAll) // only this sets dryRun in the review that other webhooks get
 	}
 	// With this annotation, the webhook never allows the eviction without an answer of roll-fn.
-	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
+	eviction := &policyv1.Eviction{
 		Namespace: pod.Namespace, Name: pod.Name, Annotations: map[string]string{keys.AnnotationOnlyReviewed: "true"},
-	}, DeleteOptions: options}
+		DeleteOptions: options,
+	}
 	result := request.
 		MaxRetries(0). // return a refusal at once, so that the user sees the reason
 		Body(eviction).Do(ctx)

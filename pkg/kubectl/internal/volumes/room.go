@@ -104,7 +104,7 @@ func Pinning(ctx context.Context, c *plugin.Cluster, m podspec.Member) (found di
 func podOf(m podspec.Member, revision string) *corev1.Pod {
 	template := m.Set.Spec.Template
 	own := labels.Merge(template.Labels, labels.Set{appsv1.ControllerRevisionHashLabelKey: revision})
-	return &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: m.Set.Namespace, Name: m.Pod.Meta.Name, Labels: own}}
+	return &corev1.Pod{Spec: template.Spec, Namespace: m.Set.Namespace, Name: m.Pod.Meta.Name, Labels: own}
 }
 
 // ClaimsOf names all claims of the pod, with data or without.

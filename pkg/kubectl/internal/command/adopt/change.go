@@ -57,8 +57,8 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		}
 		c.configName = cmp.Or(o.configMap, defaultConfigName(set))
 		c.configMap = &corev1.ConfigMap{
-			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: c.configName},
-			Data:       map[string]string{settings.ConfigKey: text},
+			Namespace: set.Namespace, Name: c.configName,
+			Data: map[string]string{settings.ConfigKey: text},
 		}
 		describe("ConfigMap %s with key %s", c.configName, settings.ConfigKey)
 	}
