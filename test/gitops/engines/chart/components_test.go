@@ -52,7 +52,7 @@ var components = map[string]struct {
 		in.wantRight("", "get", "persistentvolumes")
 		in.wantJobPolicies("etcdroll", "etcd-snapshot", "etcd-check")
 	}},
-	"protections": {map[string]string{"install": noRoles, "sample": noInstallation}, func(in installation) {
+	"protections": {map[string]string{"install": "etcdroll-function-changes", "sample": noInstallation}, func(in installation) {
 		in.want("rehearsals", in.env(in.function(), "ETCDROLL_REHEARSE"), []string{"true"})
 		in.wantJobPolicies("etcdroll", "etcd-snapshot", "etcd-check")
 		in.get("ValidatingWebhookConfiguration /etcdroll-evictions-etcdroll")
