@@ -53,7 +53,6 @@ func TestASecondInstallationTakesOverWhatTheFirstHasKept(t *testing.T) {
 
 // The program uses the three components, and with client-side apply also the transform.
 func TestAStackOfTheReleasedPackageChangesOnlyItsInstallation(t *testing.T) {
-	t.Parallel()
 	inBothModes(t, func(p *project) {
 		p.createKeyspaceSecret()
 		p.writeFirstUser("v1")
