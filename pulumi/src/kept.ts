@@ -1,8 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { connectionOf } from "./cluster";
+import { messageOf } from "./errors";
 import { patchForceAnnotation } from "./keys";
 import { kubeConfig } from "./kubeconfig";
-import { messageOf, settled } from "./waiter";
+import { settled } from "./waiter";
 
 /** An object that the chart has rendered. Those that it keeps have no namespace. */
 interface Rendered {

@@ -1,5 +1,6 @@
 import { configKey } from "./keys";
 import { Kind, settingKeys } from "./settingKeys";
+import { readYaml } from "./yaml";
 
 /**
  * Finds what is wrong in the ConfigMap with the settings. etcdroll reads them only when it has work to do, so a mistake
@@ -18,13 +19,12 @@ export async function mistakesInSettings(read: () => Promise<Record<string, stri
   if (text === undefined) {
     return [`it has no key ${configKey}`];
   }
-  // loadYaml refuses an empty document, which means the defaults.
+  // readYaml refuses an empty document, which means the defaults.
   if (text.split("\n").every((line) => /^\s*(---|null|~)?\s*(#.*)?$/.test(line.trimEnd()))) {
     return [];
   }
-  const { loadYaml } = await import("@kubernetes/client-node");
   try {
-    return mistakesAt("", loadYaml<unknown>(text));
+    return mistakesAt("", readYaml(text));
   } catch {
     return [`${configKey} is not one valid YAML document`];
   }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "./errors";
 import { managedLabel } from "./keys";
 import { Narrator } from "./narrator";
 import { State, StatefulSet, stateOf } from "./state";
@@ -70,7 +71,8 @@ async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<Sta
     }
     return live.metadata?.uid === set.uid ? { ...stateOf(live), live } : gone;
   } catch (error) {
-    const { code, message } = error as { code?: unknown; message?: string };
+    const { code } = error as { code?: unknown };
+    const message = messageOf(error);
     switch (code) {
       case 404:
         return set.uid === undefined ? { phase: "stopped", text: "it does not exist" } : gone;
