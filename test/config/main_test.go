@@ -30,6 +30,9 @@ func TestMain(m *testing.M) {
 	if !cluster.Exists() { // the nodes have no internet access. If a download fails, only the test that needs it fails
 		_ = cluster.DownloadEtcdTools(context.Background())
 		_, _ = findPromtool(context.Background())
+		if *fromRelease {
+			downloadReleasedModules(context.Background())
+		}
 	}
 	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, "helm"))
 }

@@ -1,8 +1,12 @@
 package config
 
 import (
+	"context"
 	"flag"
+	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -209,6 +213,16 @@ func checkOneRollout(t *testing.T, report observer.Report) {
 		}
 		if rollout.Pods[i].Began.IsZero() {
 			t.Errorf("the last rollout in the history lacks pod %d: %+v", i, rollout)
+		}
+	}
+}
+
+// downloadReleasedModules gets the libraries of each released commit, because buildReleased runs without internet access.
+func downloadReleasedModules(ctx context.Context) {
+	const script = `dir=$(mktemp -d); trap 'rm -r "$dir"' EXIT; git -C ../.. archive "$1" go.mod go.sum | tar -xC "$dir"; go mod download -C "$dir"`
+	for _, commit := range releasedCommits {
+		if out, err := exec.CommandContext(ctx, "sh", "-ec", script, "sh", commit).CombinedOutput(); err != nil {
+			fmt.Fprintf(os.Stderr, "cannot download the modules of %s: %v\n%s", commit, err, out)
 		}
 	}
 }
