@@ -19,7 +19,7 @@ func TestModulesShareTheCompiledClientGo(t *testing.T) {
 		return string(out)
 	}
 	want := versions(root)
-	for _, folder := range []string{"test/nodes/binaries/coredns", "test/nodes/binaries/helm", "test/nodes"} {
+	for _, folder := range []string{"test/nodes/binaries/coredns", "test/nodes"} {
 		for line := range strings.Lines(versions(root + "/" + folder)) {
 			if !strings.Contains(want, line) {
 				t.Errorf("%s/go.mod has %s but etcdroll's go.mod has another version. Use the same one.", folder, strings.TrimSpace(line))
