@@ -4,7 +4,6 @@ import { checked, checkedIfGiven, objectName, releaseToken, truth, wholeNumber }
 import { appliesServerSide, connectionOf, reader } from "./cluster";
 import { configuration, ConfigurationArgs, enablesTls } from "./configuration";
 import { resourcesIn, waitUntilApplied } from "./dependencies";
-import { messageOf } from "./errors";
 import { Etcdroll } from "./etcdroll";
 import { EtcdRollout, marksOf, needsSkipAwait } from "./etcdRollout";
 import { Access, findAccess, grant } from "./grant";
@@ -12,7 +11,7 @@ import { configAnnotation, configKey, managedLabel, releaseAnnotation, skipAwait
 import { underMocks } from "./mocks";
 import { checkPreview, setsNamed } from "./preview";
 import { StatefulSet } from "./state";
-import { fail, settled, Waiter } from "./waiter";
+import { fail, messageOf, settled, Waiter } from "./waiter";
 
 /** Arguments of {@link EtcdRollingUpgrade}. */
 export interface EtcdRollingUpgradeArgs extends ConfigurationArgs {
@@ -159,8 +158,8 @@ async function readMetadata(resource: pulumi.Resource, { namespace, stsName }: E
     return undefined;
   }
   const read = await reader(known.connection);
-  return (await read(known).catch((error: { code?: unknown }) => {
-    throw new Error(`StatefulSet ${known.namespace}/${known.name}: ${error.code === 404 ? "it does not exist. Check stsName and namespace" : messageOf(error)}`);
+  return (await read(known).catch((error: { code?: unknown; message: string }) => {
+    throw new Error(`StatefulSet ${known.namespace}/${known.name}: ${error.code === 404 ? "it does not exist. Check stsName and namespace" : error.message}`);
   })).metadata;
 }
 

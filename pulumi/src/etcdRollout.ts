@@ -3,14 +3,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkedIfGiven, truth } from "./checks";
 import { connectionOf, providerOf, readConfigMap, reader } from "./cluster";
 import { DependsOn, resourcesIn, waitUntilApplied } from "./dependencies";
-import { messageOf } from "./errors";
 import { configAnnotation, managedLabel, skipAwaitAnnotation } from "./keys";
 import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
 import { checkPreview, setsLabelled, setsNamed } from "./preview";
 import { mistakesInSettings } from "./settings";
 import { Applied, noAnswer, waitUntilConverged } from "./wait";
-import { fail, settled, Waiter } from "./waiter";
+import { fail, messageOf, settled, Waiter } from "./waiter";
 import { defaultTimeoutSeconds } from "./waiting";
 
 /** A StatefulSet; a chart, Helm release, YAML file or directory that contains it; or its name. */
@@ -84,7 +83,7 @@ async function wait(self: pulumi.Resource, owner: pulumi.Resource, args: EtcdRol
   const managed = await Promise.all(sets.map(async (set) => {
     const tell = (text: string) => void pulumi.log.info(`${set.name}: ${text}`, self);
     const live = await waitUntilConverged(set, () => read(set), times, tell)
-      .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${messageOf(error)}`); });
+      .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${error.message}`); });
     const settings = live?.metadata?.annotations?.[configAnnotation];
     if (settings) {
       await warnOfSettings(self, connection, set, settings);

@@ -2,10 +2,9 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { connectionOf } from "./cluster";
 import { ConfigurationArgs, enablesTls } from "./configuration";
-import { messageOf } from "./errors";
 import { underMocks } from "./mocks";
 import { findEtcdroll, functionAccount, podsOf, secretsWith, SetSpec } from "./secrets";
-import { settled } from "./waiter";
+import { messageOf, settled } from "./waiter";
 
 /** The arguments of `EtcdRollingUpgrade` that decide the access. */
 interface GrantArgs extends Pick<ConfigurationArgs, "stsName" | "namespace" | "tls"> {

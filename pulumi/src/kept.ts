@@ -1,9 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { connectionOf } from "./cluster";
-import { messageOf } from "./errors";
 import { patchForceAnnotation } from "./keys";
 import { kubeConfig } from "./kubeconfig";
-import { settled } from "./waiter";
+import { messageOf, settled } from "./waiter";
 
 /** An object that the chart has rendered. Those that it keeps have no namespace. */
 interface Rendered {

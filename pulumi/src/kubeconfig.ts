@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join, resolve, sep } from "node:path";
 import { proxyFor } from "./proxy";
-import { readYaml } from "./yaml";
 
 /** The settings of a Kubernetes provider that say which cluster it uses, and as which user. */
 export interface Connection {
@@ -59,11 +58,12 @@ function tokenIn(file: string): string {
 }
 
 /** Reads the first document, as kubectl does. The error leaves out the excerpt of the YAML library, which may show a token. */
-function parse(text: string, source: string): Content {
-  const document = text.split(/^---(?=\s|$)/m).find((part) => /^\s*[^#%\s]/m.test(part)); // readYaml refuses an empty one
+async function parse(text: string, source: string): Promise<Content> {
+  const { loadYaml } = await import("@kubernetes/client-node");
+  const document = text.split(/^---(?=\s|$)/m).find((part) => /^\s*[^#%\s]/m.test(part)); // loadYaml refuses an empty one
   try {
-    const content = readYaml(document ?? "{}", { json: true });
-    if (content && typeof content === "object") {
+    const content = loadYaml<Content | string>(document ?? "{}", { json: true });
+    if (typeof content === "object") {
       return content;
     }
   } catch (error) {
@@ -93,17 +93,17 @@ async function contentsOf(kubeconfig: Connection["kubeconfig"]): Promise<Content
   const read = (path: string) => parse(readFileSync(path, "utf8"), path);
   const paths = (process.env.KUBECONFIG || join(findHomeDir() ?? homedir(), ".kube", "config")).split(delimiter).filter(existsSync);
   if (!kubeconfig || isListOfEnvironment(kubeconfig)) {
-    return paths.map((path) => withAbsolutePaths(read(path), (file) => resolve(dirname(path), file)));
+    return Promise.all(paths.map(async (path) => withAbsolutePaths(await read(path), (file) => resolve(dirname(path), file))));
   }
   if (typeof kubeconfig === "object") {
     return [kubeconfig];
   }
   const path = kubeconfig.replace(/^~(?=\/)/, homedir());
   if (!existsSync(path)) {
-    return [parse(kubeconfig, "the provider's setting kubeconfig names no file, and its text")];
+    return [await parse(kubeconfig, "the provider's setting kubeconfig names no file, and its text")];
   }
   // The provider takes only the text of such a file, so it looks for the paths in it from the working directory.
-  return [withAbsolutePaths(read(path), (file) => existsSync(file) ? file : resolve(dirname(path), file))];
+  return [withAbsolutePaths(await read(path), (file) => existsSync(file) ? file : resolve(dirname(path), file))];
 }
 
 function withAbsolutePaths(content: Content, locate: (file: string) => string): Content {

@@ -2,14 +2,13 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectionOf, reader } from "./cluster";
-import { messageOf } from "./errors";
 import { managedLabel } from "./keys";
 import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
 import { Manifest, originalName, planned, replaces } from "./planned";
 import { plan } from "./plugin";
 import { Answer, notChecked, Verdict, verdictOf } from "./verdict";
-import { known, settled } from "./waiter";
+import { known, messageOf, settled } from "./waiter";
 
 /** What a component knows about the update that is previewed. */
 export interface Update {

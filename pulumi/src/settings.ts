@@ -1,6 +1,5 @@
 import { configKey } from "./keys";
 import { Kind, settingKeys } from "./settingKeys";
-import { readYaml } from "./yaml";
 
 /**
  * Finds what is wrong in the ConfigMap with the settings. etcdroll reads them only when it has work to do, so a mistake
@@ -19,12 +18,13 @@ export async function mistakesInSettings(read: () => Promise<Record<string, stri
   if (text === undefined) {
     return [`it has no key ${configKey}`];
   }
-  // readYaml refuses an empty document, which means the defaults.
+  // loadYaml refuses an empty document, which means the defaults.
   if (text.split("\n").every((line) => /^\s*(---|null|~)?\s*(#.*)?$/.test(line.trimEnd()))) {
     return [];
   }
+  const { loadYaml } = await import("@kubernetes/client-node");
   try {
-    return mistakesAt("", readYaml(text));
+    return mistakesAt("", loadYaml<unknown>(text));
   } catch {
     return [`${configKey} is not one valid YAML document`];
   }

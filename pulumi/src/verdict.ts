@@ -1,4 +1,3 @@
-import { messageOf } from "./errors";
 import { Finding, Proposal, UnusablePlugin } from "./plugin";
 
 /** What a preview says about one StatefulSet, without its name. An error fails the preview. The others are one line. */
@@ -39,10 +38,10 @@ export function verdictOf(answer: Answer, facts: Facts): Verdict {
     return notChecked("it has a value that is known only during the update");
   }
   if (answer instanceof UnusablePlugin) {
-    return facts.isChanged ? { level: "error", text: `would change, and cannot be checked: ${messageOf(answer)}` } : notChecked(messageOf(answer));
+    return facts.isChanged ? { level: "error", text: `would change, and cannot be checked: ${answer.message}` } : notChecked(answer.message);
   }
   if (answer instanceof Error) {
-    return notChecked(facts.isSecret ? `the plugin has failed, and ${hidden}` : messageOf(answer));
+    return notChecked(facts.isSecret ? `the plugin has failed, and ${hidden}` : answer.message);
   }
   const { level, text } = ofProposal(answer, facts);
   return { level, text: facts.isChanged ? text : `(as it is in the cluster) ${text}` };

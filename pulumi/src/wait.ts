@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "./errors";
 import { managedLabel } from "./keys";
 import { Narrator } from "./narrator";
 import { State, StatefulSet, stateOf } from "./state";
@@ -71,8 +70,7 @@ async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<Sta
     }
     return live.metadata?.uid === set.uid ? { ...stateOf(live), live } : gone;
   } catch (error) {
-    const { code } = error as { code?: unknown };
-    const message = messageOf(error);
+    const { code, message } = error as { code?: unknown; message?: string };
     switch (code) {
       case 404:
         return set.uid === undefined ? { phase: "stopped", text: "it does not exist" } : gone;

@@ -61,3 +61,7 @@ export function settled<T>(value: pulumi.Input<T>): Promise<pulumi.Unwrap<T> | u
 export function known<T>(value: pulumi.Input<T>): Promise<pulumi.Unwrap<T> | undefined> {
   return settled(pulumi.output(value).apply((whole) => whole)) as Promise<pulumi.Unwrap<T> | undefined>;
 }
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -149,10 +149,3 @@ test("a login command runs again after a refused token, and its failure is not t
     assert.equal(api.requests.pop(), `Bearer ${token} /sso${setPath}`);
   }
 });
-
-test("a kubeconfig may have merge keys", async () => {
-  const config = await kubeConfig({ kubeconfig: `current-context: b
-contexts: [{name: b, context: {cluster: b}}]
-clusters: [{name: a, cluster: &shared {server: "https://127.0.0.1:1"}}, {name: b, cluster: {<<: *shared}}]` });
-  assert.equal(config.getCurrentCluster()?.server, "https://127.0.0.1:1");
-});

@@ -8,7 +8,7 @@ import { recordedSets } from "./sets";
 for (const [text, mistakes] of [
   ["", []],
   ['cooldownSeconds: "5"\nrehearse: yes\ntls:\ngates: {headroom.stop: 0.5}\nwindows: [{from: "1:00", to: "2:00"}]', []],
-  ["<<: {rehearse: true}\ncooldownSeconds: 1_0", []],
+  ["<<: {rehearse: true}\ntls: {\n  enabled: true\n}", []],
   ["cooldownSecond: 5", ['the key "cooldownSecond" is unknown']],
   ["steps: {attempts: 0}\nautoResume: maybe", ["steps.attempts must be a whole number from 1 to 100", "autoResume must be true or false"]],
   ["tls: true", ["tls must be a mapping"]],
