@@ -353,5 +353,6 @@ func TestEachReleaseHasItsOwnListOfCronJobs(t *testing.T) {
 	installChart(u, home, "jobs=true,cronJobs={etcd-snapshot,etcd-check},namespaces={"+team+"}")
 	narrow.client = functionClient(t, home)
 	narrow.waitForPolicies()
-	checkAnswer(t, narrow.tryCreate(narrow.hook("etcd-check")), "")
+	// The kept binding has been in effect all along, so waitForPolicies does not wait for its new list.
+	eventually(t, "the binding still has the old list", func() bool { return narrow.tryCreate(narrow.hook("etcd-check")) == nil })
 }
