@@ -98,6 +98,7 @@ func (s settings) controlPlane() [][]string {
 		append(cmd("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir="+s.path("apiserver"),
 			"--bind-address="+gateway, "--advertise-address="+gateway, "--secure-port=6443",
 			"--audit-policy-file="+s.path("audit.yaml"), "--audit-log-path="+s.path("logs", "audit.log"), gates,
+			"--audit-log-maxsize=1000000", // in MB. The tests read only this file, so it must never be rotated
 			"--token-auth-file="+s.path("tokens.csv"), "--authorization-mode=RBAC", "--allow-privileged=true",
 			"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+s.path("service-account.key"),
 			"--service-account-signing-key-file="+s.path("service-account.key"),
