@@ -59,6 +59,7 @@ var configOfRelease = map[string]struct{ settings, oldNames int }{
 	"8a63095a": {35, 0},
 	"f483d313": {35, 0},
 	"ce48ae04": {35, 0},
+	"e249b329": {35, 0},
 }
 
 func TestTheConfigOfEachReleaseIsReadWhole(t *testing.T) {

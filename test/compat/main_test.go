@@ -28,10 +28,10 @@ func TestMain(m *testing.M) {
 }
 
 // lastRelease is the folder of testdata whose names must keep working.
-const lastRelease = "ce48ae04"
+const lastRelease = "e249b329"
 
 // breaks are the names of the last release that no longer work. CHANGELOG.md must say what to do about each.
-var breaks = []string{"--resync-relist", "LockPolicyNotChecked", "MayNotDeletePods", "MayNotSetRevision", "NoLockPolicy", "RepairNotChecked"}
+var breaks []string
 
 func TestTheChangelogNamesEachBreak(t *testing.T) {
 	changelog, err := os.ReadFile(filepath.Join(root, "CHANGELOG.md"))

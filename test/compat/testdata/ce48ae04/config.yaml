@@ -1,4 +1,4 @@
-# Each key of ce48ae04, with a value other than its default. tls.secretName contradicts the files, and is in names.yaml.
+# Each key of ce48ae04, with a value other than its default. tls.secretName contradicts the files.
 stsName: etcd
 namespace: db
 serviceName: members

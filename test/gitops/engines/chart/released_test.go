@@ -1,15 +1,16 @@
 package chart
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const lastReleased = root + "test/compat/testdata/ce48ae04/"
+const lastReleased = root + "test/compat/testdata/e249b329/"
 
-// The released chart had few protections by default. Who has asked for one keeps each permission.
+// Whichever protections a user has chosen, an upgrade keeps each permission.
 func TestTheValuesOfTheReleasedChartLoseNoPermission(t *testing.T) {
 	for _, values := range []string{
 		``, `recommended: true`, `recommended: false`, `repairPods: true`, `deletePods: true`, `setCurrentRevision: true`, `evictions: true`,
@@ -27,10 +28,11 @@ func TestTheValuesOfTheReleasedChartLoseNoPermission(t *testing.T) {
 	}
 }
 
-// With --reuse-values, Helm replaces the defaults of the chart by those of the installed one.
-func TestAnUpgradeThatKeepsTheReleasedDefaultsSaysWhatItLacks(t *testing.T) {
+// With --reuse-values, Helm replaces the defaults of the chart by those of the installed one. Up to ce48ae04, those had few protections.
+func TestAnUpgradeThatKeepsOldDefaultsSaysWhatItLacks(t *testing.T) {
 	reused := load(t, chartDir)
 	reused.Values = load(t, lastReleased+"chart.tgz").Values
+	maps.Copy(reused.Values, map[string]any{"recommended": false, "deletePods": false, "priorityClassName": "system-cluster-critical"})
 	for _, mode := range modes {
 		manifest, notes, err := render(reused, "mode: "+mode)
 		must(t, err)

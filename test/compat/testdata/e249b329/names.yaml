@@ -1,4 +1,4 @@
-# The names that the manual and the manifests of ce48ae04 show, and those that it can store.
+# The names that the manual and the manifests of e249b329 show, and those that it can store.
 
 # A flag with a value other than its default, and the variables that mean the same.
 triggerFlags:
@@ -12,7 +12,6 @@ triggerFlags:
 - --namespaces=a,b ETCDROLL_NAMESPACES
 - --require-approval=true ETCDROLL_REQUIRE_APPROVAL
 - --sink=http://127.0.0.1:1 K_SINK ETCDROLL_SINK
-- --resync-relist=1m
 
 # The same for roll-fn.
 functionFlags:
@@ -23,6 +22,7 @@ functionFlags:
 - --log-level=debug ETCDROLL_LOG_LEVEL
 - --max-wait=7s ETCDROLL_MAX_WAIT
 - --namespaces=a,b ETCDROLL_NAMESPACES
+- --rehearse=true ETCDROLL_REHEARSE
 - --resumers=a/c ETCDROLL_RESUMERS
 - --senders=a/b ETCDROLL_SENDERS
 - --token-review=true ETCDROLL_TOKEN_REVIEW
@@ -275,6 +275,7 @@ reasons:
 - RecordLost
 - WriteUndone
 - HookStuck
+- ClaimsUnreadable
 
 # Of deploy/charts/etcdroll.
 chartValues:
@@ -404,6 +405,10 @@ kustomizeDirectories:
 - config/checks/roles Component
 - config/components/services Component
 - config/components/follow-settings Component
+- config/components/protections Component
+- config/cluster-wide Kustomization
+- config/default Kustomization
+- config/owner Kustomization
 
 # Of @etcdroll/pulumi.
 npmExports:
@@ -512,18 +517,23 @@ findingCodes:
 - BrokerNotChecked
 - BrokerNotReady
 - BudgetNotChecked
+- BudgetsOverlap
 - CORRUPT
+- ClaimsDeleted
 - ClientCertificateUntrusted
 - ClientCertificateUsage
 - ConditionalRestartRisk
 - ConfigNotInFiles
 - ConfigNotNamed
+- ContainerCrashes
+- ContainerNotCreated
 - CronJobMissing
 - DowntimeAllowed
 - DrainRefused
 - EvictionNotReviewed
 - EvictionNotTried
 - FieldManagerChanged
+- ImageNotPulled
 - ImageRemoved
 - ImmutableField
 - InstallationNotChecked
@@ -535,14 +545,11 @@ findingCodes:
 - LabelLost
 - LabelRemoved
 - LivenessNeedsQuorum
-- LockPolicyNotChecked
 - LockedButUnmanaged
 - LoopbackOnly
 - ManagesOtherNamespaces
 - MayDeleteOnlyBrokenPods
 - MayNotCreateJobs
-- MayNotDeletePods
-- MayNotSetRevision
 - MemberCertificateInvalid
 - MemberCertificateName
 - MemberDown
@@ -557,7 +564,6 @@ findingCodes:
 - NoFunctionDeployment
 - NoLeaderMove
 - NoLeaseHolder
-- NoLockPolicy
 - NoPeers
 - NoPreStopSleep
 - NoReadinessProbe
@@ -573,6 +579,8 @@ findingCodes:
 - Passed
 - PeersNotChecked
 - PodBeingReplaced
+- PodNotScheduled
+- PodsJoinNoCluster
 - PodsOutdated
 - PreStopUsesGrace
 - ProtectionsOff
@@ -582,7 +590,6 @@ findingCodes:
 - RehearsalReduced
 - RehearsalRefused
 - RehearsalSkipped
-- RepairNotChecked
 - RestartedOnProbation
 - RightMissing
 - RightNeeded
@@ -592,6 +599,7 @@ findingCodes:
 - SelectorMismatch
 - SettingsNotInFiles
 - StatefulSetRenamed
+- StopHarmsMembers
 - TemplateRisky
 - TooFewMembers
 - TooFewReplicas
