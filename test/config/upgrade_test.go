@@ -29,11 +29,12 @@ import (
 var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from each released commit, which needs the history of this repository")
 
 // The tags of the images. Kubernetes pulls no image that a node has, unless its tag is latest.
-var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313", lastReleased}
+var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313", lastUnprotected, lastReleased}
 
 const (
-	lastReleased = "ce48ae04"
-	presentTag   = "present"
+	lastReleased    = "e249b329"
+	lastUnprotected = "ce48ae04" // the last release whose chart has few protections by default
+	presentTag      = "present"
 )
 
 // upgrade is an installation of a released commit, and who upgrades it.
@@ -56,11 +57,11 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, upgrade{commit: commit}) })
 	}
 	for name, c := range map[string]upgrade{
-		"recommended": {values: "recommended=true"},
-		"owner":       {values: "deletePods=true,setCurrentRevision=false", byOwner: true}, // as its make install has set them
+		"recommended":     {commit: lastUnprotected, values: "recommended=true"},
+		"owner":           {commit: lastUnprotected, values: "deletePods=true,setCurrentRevision=false", byOwner: true}, // as its make install did
+		"not-recommended": {commit: lastReleased, values: "recommended=false", byOwner: true},
 	} {
-		c.commit = lastReleased
-		t.Run(lastReleased+"-"+name, func(t *testing.T) { upgradeDuringARollout(t, c) })
+		t.Run(c.commit+"-"+name, func(t *testing.T) { upgradeDuringARollout(t, c) })
 	}
 }
 
@@ -129,7 +130,7 @@ func upgradeDuringARollout(t *testing.T, c upgrade) {
 func (c upgrade) run(u *user, helm, ns string) {
 	u.Helper()
 	command := helm + " upgrade etcdroll deploy/charts/etcdroll --reset-then-reuse-values --set-string image.tag=" + presentTag + " --wait"
-	if c.byOwner {
+	if c.byOwner && c.commit == lastUnprotected {
 		failsWithoutAChange(u, ns, command)
 		command += " --set recommended=false"
 	}

@@ -52,7 +52,7 @@ func (p *project) useOldestPackages() {
 	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
 }
 
-const lastReleased = "ce48ae04"
+const lastReleased = "e249b329"
 
 func releasedPackage() string {
 	return filepath.Join(os.Getenv(envProjects), "released", "pulumi")
