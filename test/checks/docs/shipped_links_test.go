@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/checks/docs/blocks"
 )
 
-// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of the last release, ce48ae04. Its
+// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of the last release, e249b329. Its
 // installations send people to the branch main. What make release builds links to its tag, and needs no entry.
 var shippedLinks = []string{
 	"README.md",
@@ -24,14 +24,14 @@ var shippedLinks = []string{
 	"docs/events.md",
 	"docs/gates.md",
 	"docs/hooks.md",
-	"docs/hooks.md#rehearsals",
-	"docs/hooks.md#uninstall",
 	"docs/install.md",
+	"docs/install.md#if-you-own-only-a-namespace",
 	"docs/knative.md",
 	"docs/kubectl.md",
 	"docs/pull-requests.md",
 	"docs/reference/gitops.md",
 	"docs/reference/plan-with-a-cluster.md",
+	"docs/reference/pulumi.md#change-an-immutable-field",
 	"docs/runbooks.md",
 	"docs/runbooks.md#a-claim-is-being-deleted",
 	"docs/runbooks.md#a-drain-does-not-continue",
@@ -60,6 +60,7 @@ var shippedLinks = []string{
 	"docs/runbooks.md#etcdrollunguardedrestart",
 	"docs/runbooks.md#etcdrollunplannedelection",
 	"docs/runbooks.md#found-a-new-cluster",
+	"docs/runbooks.md#no-member-answers",
 	"docs/runbooks.md#pods-that-need-the-new-template",
 	"docs/runbooks.md#recreate-the-statefulset",
 	"docs/runbooks.md#remove-a-member",
