@@ -141,9 +141,16 @@ test-race: # The unit tests of the product under the race detector
 test-differential: # Compare the simulation's StatefulSet controller with the real one
 	go test -C test/differential -timeout 20m ./...
 
+TEST_SIM := $(HEARTBEAT) go test -timeout 150m -count=1 -v ./test/sim/ ./test/sim/story/
+
 .PHONY: test-sim
-test-sim: test-differential # 20,000 random simulated rollouts, and all short stories beside plain Kubernetes
-	$(HEARTBEAT) go test -timeout 150m -count=1 -v ./test/sim/ ./test/sim/story/
+test-sim: test-differential # A random eleventh of 20,000 simulated rollouts and of the stories beside plain Kubernetes (15 minutes; SEED=7 chooses it; WHOLE=1 runs all in 100 minutes)
+ifeq ($(WHOLE)$(filter test-all,$(MAKECMDGOALS)),)
+	@seed=$(or $(SEED),$$RANDOM); note="test-sim: one slice. To repeat it: make test-sim SEED=$$seed"; \
+	  echo "$$note"; trap 'echo "$$note"' EXIT; SIM_SLICE=$$seed $(TEST_SIM)
+else
+	SIM_SLICE= $(TEST_SIM)
+endif
 
 .PHONY: test-etcd
 test-etcd: # What etcdroll asks members of etcd, with each tested version of etcd

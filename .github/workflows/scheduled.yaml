@@ -47,7 +47,7 @@ jobs:
       with:
         path: ~/.cache/etcdroll # the programs of the nodes
         key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/*/build/**') }}
-    - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" SEED="$SEED" # most start Kubernetes nodes
+    - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" SEED="$SEED" WHOLE=1 # most start Kubernetes nodes
   kind: # without root, and with the official images
     runs-on: ubuntu-latest
     timeout-minutes: 90

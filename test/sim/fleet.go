@@ -5,13 +5,16 @@ import (
 	"sort"
 	"sync"
 	"sync/atomic"
+
+	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
 // batch says which walks to run. They have the seeds firstSeed, firstSeed+1 and so on.
 type batch struct {
 	firstSeed   uint64
 	walks       int
-	maxFailures int // stop after so many walks have violated an invariant
+	maxFailures int         // stop after so many walks have violated an invariant
+	only        slice.Slice // of the walks
 }
 
 // run runs the walks on all processors, and returns the failed ones. The failures do not depend
@@ -25,8 +28,8 @@ func (b batch) run(p product) (*coverage, []result) {
 		group.Go(func() {
 			own := newCoverage()
 			for failed.Load() < int64(b.maxFailures) {
-				number := started.Add(1) - 1
-				if number >= int64(b.walks) {
+				number := b.only.At(int(started.Add(1) - 1))
+				if number >= b.walks {
 					break
 				}
 				r := walk(b.firstSeed+uint64(number), p, false)

@@ -9,11 +9,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
 var ticks = flag.Int("sim.ticks", 0, "simulate at least this many ticks in TestAtScale")
 
-// TestRandomWalks runs 20,000 walks, or as many as SIM_WALKS says.
+// TestRandomWalks runs 20,000 walks, or as many as SIM_WALKS says, or a slice of them.
 func TestRandomWalks(t *testing.T) {
 	walks := 20_000
 	if testing.Short() {
@@ -26,11 +28,11 @@ func TestRandomWalks(t *testing.T) {
 		}
 		walks = n
 	}
-	began := time.Now()
-	seen, failures := batch{firstSeed: 1, walks: walks, maxFailures: 5}.run(realProduct())
+	only, began := slice.Chosen(t), time.Now()
+	seen, failures := batch{firstSeed: 1, walks: walks, maxFailures: 5, only: only}.run(realProduct())
 	t.Logf("%s\nin %s", seen, time.Since(began).Round(time.Second))
 	report(t, failures)
-	if walks >= 5_000 && len(failures) == 0 { // fewer walks do not reach everything
+	if only.Whole() && walks >= 5_000 && len(failures) == 0 { // fewer walks do not reach everything
 		for _, gap := range seen.gaps() {
 			t.Error(gap)
 		}

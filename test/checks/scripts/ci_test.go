@@ -182,6 +182,31 @@ func TestAWorkflowRunsEachSuiteOfTestAll(t *testing.T) {
 	}
 }
 
+// printsSlice is a Go whose simulations print their slice, and fail.
+const printsSlice = `case "$*" in *test/sim/story*) echo "slice=[$SIM_SLICE]"; exit 1 ;; esac`
+
+func TestASliceOfTheSimulationsEndsWithItsSeed(t *testing.T) {
+	for arg, pattern := range map[string]string{"SEED=7": "7", "SEED=": `\d+`} {
+		out, err := makeWith(t, map[string]string{"go": printsSlice}, "test-sim", arg)
+		seeds := regexp.MustCompile(`(?s)slice=\[(` + pattern + `)\].*make test-sim SEED=(\d+)`).FindStringSubmatch(out)
+		if err == nil || seeds == nil || seeds[1] != seeds[2] {
+			t.Errorf("make test-sim %s: %v\n%s", arg, err, out)
+		}
+	}
+}
+
+func TestTestAllAndTheScheduledWorkflowRunTheWholeSimulations(t *testing.T) {
+	for _, arg := range []string{"WHOLE=1", "test-all"} { // the failure of test-sim ends make before test-all
+		out, _ := makeWith(t, map[string]string{"go": printsSlice}, "test-sim", arg, "SEED=1", "SIM_SLICE=2")
+		if !strings.Contains(out, "slice=[]") {
+			t.Errorf("%s runs only a slice:\n%s", arg, out)
+		}
+	}
+	if !regexp.MustCompile(`make "\$TARGET" [^#\n]*WHOLE=1`).MatchString(read(t, ".github/workflows/scheduled.yaml")) {
+		t.Error("scheduled.yaml runs only a slice of test-sim")
+	}
+}
+
 func TestTheWorkflowsTakeTheNewestPatchOfOurGo(t *testing.T) {
 	minor := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(read(t, "go.mod"))[1]
 	want := "go-version: " + minor + ".x, check-latest: true"

@@ -18,8 +18,9 @@
 //
 // # How to run it
 //
-//	go test ./test/sim/story -short -v           a seeded slice
-//	go test ./test/sim/story -v -timeout 30m     the enumeration, and 20,000 walks
+//	go test ./test/sim/story -short -v           a small sample
+//	go test ./test/sim/story -v -timeout 150m    the enumeration, and 20,000 walks
+//	make test-sim SEED=7                         an eleventh of them, which SIM_SLICE=7 chooses
 //
 // STORY_CONFIG='rolling parallel all-rights:' limits the enumeration to the configurations that contain this text.
 // STORY_ALL=1 takes every three main actions, which needs minutes for each configuration. STORY_WALKS is the number of

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
 // obstacles keep a change from its first restart. begin happens with and without the change.
@@ -82,9 +83,9 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 	}
 }
 
-// The log has the figures for the manual.
+// The log has the figures for the manual, and the test judges their sums, so it always tells all its stories.
 func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
-	r := walkAll(t, pick(testing.Short(), 150, 2000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
+	r := walkAll(t, slice.Slice{}, pick(testing.Short(), 150, 2000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
 	if r.blindEvictions == 0 || r.deadlines[installedByDefault].twin == 0 {
 		t.Error("the stories reach no blind eviction, or no deadline that matters")
 	}
@@ -94,5 +95,5 @@ func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
 }
 
 func TestRandomDrainsAmongFaultsHoldTheProperties(t *testing.T) {
-	walkAll(t, pick(testing.Short(), 100, 2000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
+	walkAll(t, slice.Chosen(t), pick(testing.Short(), 100, 2000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
 }

@@ -8,6 +8,8 @@ import (
 	"sort"
 	"strconv"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
 const (
@@ -85,8 +87,8 @@ func TestAPoolThatIsDrainedAtAnyMomentCostsNoQuorum(t *testing.T) {
 	if n, err := strconv.ParseFloat(os.Getenv("POOL_SHARE"), 64); err == nil {
 		share = n
 	}
-	slowest := make([]seconds, len(list))
-	r := inParallel(len(list), func(i int) *report {
+	only, slowest := slice.Chosen(t), make([]seconds, len(list))
+	r := inSlice(only, len(list), func(i int) *report {
 		r := newReport()
 		eachDrain(list[i], share, uint64(i), func(s story) {
 			slowest[i] = max(slowest[i], outlivePool(&s))
@@ -100,11 +102,12 @@ func TestAPoolThatIsDrainedAtAnyMomentCostsNoQuorum(t *testing.T) {
 		return r
 	})
 	judge(t, r)
-	for i, c := range list {
-		t.Logf("%s: %s", c, pick(slowest[i] == never, "a member may not be Ready on the new pool in time",
+	for n := range only.Len(len(list)) {
+		i := only.At(n)
+		t.Logf("%s: %s", list[i], pick(slowest[i] == never, "a member may not be Ready on the new pool in time",
 			fmt.Sprintf("all are Ready on the new pool within %ds", slowest[i])))
 	}
-	if r.twinLost == r.stories {
+	if only.Whole() && r.twinLost == r.stories {
 		t.Error("the twin never keeps its quorum, so the stories show nothing")
 	}
 }

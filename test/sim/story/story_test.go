@@ -7,7 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
 func TestMain(m *testing.M) {
@@ -23,6 +26,27 @@ func judge(t *testing.T, r *report) {
 	}
 }
 
+// inSlice is inParallel for those of the n parts that the slice has.
+func inSlice(only slice.Slice, n int, part func(i int) *report) *report {
+	return inParallel(only.Len(n), func(i int) *report { return part(only.At(i)) })
+}
+
+func TestAllSlicesTogetherTellTheStoriesOfTheWholeRun(t *testing.T) {
+	const parts = 3*slice.Count + 1
+	var told [parts]atomic.Int32
+	for seed := range uint64(slice.Count) {
+		inSlice(slice.Of(seed), parts, func(i int) *report {
+			told[i].Add(1)
+			return newReport()
+		})
+	}
+	for i := range told {
+		if n := told[i].Load(); n != 1 {
+			t.Errorf("part %d is told %d times", i, n)
+		}
+	}
+}
+
 // enumerateAll follows the plan for each configuration whose text, with its colon, contains STORY_CONFIG.
 func enumerateAll(t *testing.T, p plan) {
 	t.Helper()
@@ -34,8 +58,9 @@ func enumerateAll(t *testing.T, p plan) {
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 		list = list[:6]
 	}
-	t.Logf("%d configurations", len(list))
-	judge(t, inParallel(len(list), func(i int) *report { return enumerate(list[i], p, uint64(i)) }))
+	only := slice.Chosen(t)
+	t.Logf("%d configurations", only.Len(len(list)))
+	judge(t, inSlice(only, len(list), func(i int) *report { return enumerate(list[i], p, uint64(i)) }))
 }
 
 func TestEveryPairOfActionsHoldsTheProperties(t *testing.T) {
@@ -55,16 +80,16 @@ func TestEveryActionAfterEachTemplateHoldsTheProperties(t *testing.T) {
 			list = append(list, config{parallel: n%2 == 1, onDelete: true, features: f | webhook})
 		}
 	}
-	judge(t, inParallel(len(list), func(i int) *report { return afterEachTemplate(list[i]) }))
+	judge(t, inSlice(slice.Chosen(t), len(list), func(i int) *report { return afterEachTemplate(list[i]) }))
 }
 
-// walkAll tells this many random stories, or STORY_WALKS.
-func walkAll(t *testing.T, walks int, walk func(seed uint64, r *report)) *report {
+// walkAll tells a slice of this many random stories, or of STORY_WALKS.
+func walkAll(t *testing.T, only slice.Slice, walks int, walk func(seed uint64, r *report)) *report {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("STORY_WALKS")); err == nil {
 		walks = n
 	}
-	sum := inParallel(walks, func(seed int) *report {
+	sum := inSlice(only, walks, func(seed int) *report {
 		r := newReport()
 		walk(uint64(seed), r)
 		return r
@@ -74,7 +99,7 @@ func walkAll(t *testing.T, walks int, walk func(seed uint64, r *report)) *report
 }
 
 func TestLongRandomStoriesHoldTheProperties(t *testing.T) {
-	walkAll(t, pick(testing.Short(), 400, 20000), walk)
+	walkAll(t, slice.Chosen(t), pick(testing.Short(), 400, 20000), walk)
 }
 
 func TestStoriesThatOnceFailedHoldTheProperties(t *testing.T) {
