@@ -1,4 +1,5 @@
-# Of several triggers, only the one that holds the Lease sends events.
+# Of several triggers, only the one that holds the Lease sends events. In the second Lease, they note the evictions
+# that they allow while the function does not answer.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -9,7 +10,7 @@ rules:
   verbs: [create] # RBAC cannot restrict this verb by name
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
-  resourceNames: [etcdroll-trigger]
+  resourceNames: [etcdroll-trigger, etcdroll-trigger-evictions]
   verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -10,3 +10,9 @@ const EvictionNotGuarded = "etcdroll reviews evictions in this namespace, but on
 // AnnotationOnlyReviewed marks an eviction that must wait for etcdroll's function, however long it does not answer.
 // A person who restarts a member can wait, but the maintenance of a node cannot.
 const AnnotationOnlyReviewed = "etcdroll.dev/only-reviewed"
+
+// AnnotationPermits names the pods that a trigger has just let go without the function, as JSON.
+const AnnotationPermits = Prefix + "permits"
+
+// PermitsLeaseSuffix makes the name of the Lease with AnnotationPermits from that of the triggers' first Lease.
+const PermitsLeaseSuffix = "-evictions"

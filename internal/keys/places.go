@@ -15,6 +15,7 @@ var Places = func() map[string]Place {
 		LabelManaged:           {"label", TheStatefulSet},
 		AnnotationStatefulSet:  {"annotation", "the Secret"},
 		AnnotationOnlyReviewed: {"annotation", "the Eviction"},
+		AnnotationPermits:      {"annotation", "the triggers' Lease for evictions"},
 	}
 	for _, key := range []string{
 		AnnotationConfig, AnnotationPaused, AnnotationRelease, AnnotationResume, AnnotationOverride, AnnotationWave,

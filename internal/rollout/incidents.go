@@ -8,7 +8,7 @@ import (
 )
 
 // This file has what the record keeps for people beyond the end of a rollout. A pod can stay down across several templates,
-// and a drain belongs to none, so these are not in a Summary. No decision depends on them.
+// and a drain belongs to none, so these are not in a Summary. Decisions ask them only whether a pod has had a permission.
 
 // IncidentsKept is how many problems of pods the record keeps, and how many evictions.
 const IncidentsKept = 10

@@ -57,6 +57,10 @@ type Doubt struct {
 	// Sick has the UIDs of the pods whose members were not healthy. So a new pod ends an entry.
 	Sick []string `json:"sick,omitempty"`
 
+	// Silent has those of Sick against which there is nothing but a missing answer. Any answer ends such an entry, while
+	// the others last until the member is seen healthy.
+	Silent []string `json:"silent,omitempty"`
+
 	// Faults are about etcd as a whole. They hold every voter, and no new pod ends one.
 	Faults []ClusterFault `json:"faults,omitempty"`
 }

@@ -43,4 +43,9 @@ type HeldDrains struct {
 
 	// AwaitedSince is when the rollout could have gone on. It is zero until then.
 	AwaitedSince time.Time `json:"awaitedSince,omitzero"`
+
+	// Permitted has the UIDs of the pods that have got several permissions and are still there. Something else, such as another
+	// webhook, may keep their tool from using it. Each request renews Eviction.At, so PermittedSince has the first time.
+	Permitted      []string  `json:"permitted,omitempty"`
+	PermittedSince time.Time `json:"permittedSince,omitzero"`
 }

@@ -63,7 +63,3 @@ func DefaultLimits() Limits {
 // ReadyTime is how long a pod must have been Ready before the next step. minReady is the
 // minReadySeconds of the StatefulSet.
 func (l Limits) ReadyTime(minReady time.Duration) time.Duration { return max(l.Cooldown, minReady) }
-
-// MoveCooldown is how long etcdroll waits after a leader move, so that a busy cluster can
-// renew its leases with the new leader.
-func (l Limits) MoveCooldown() time.Duration { return min(l.Cooldown, 5*time.Second) }

@@ -31,8 +31,8 @@ type Pod struct {
 	SidecarFails bool // something else keeps the pod unready, and the etcd container has no trouble of its own
 	FirstRun     bool // the running etcd container has never been restarted
 
-	// HasReadinessProbe says that the etcd container has one. Otherwise the pod is Ready before its member has joined.
-	HasReadinessProbe bool
+	// NeverStarted says that the pod is Pending, and that its status shows no run of the etcd container, past or present.
+	NeverStarted bool
 
 	Trouble Trouble
 	Detail  string // what Kubernetes says about the trouble

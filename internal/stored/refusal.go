@@ -13,6 +13,12 @@ import (
 type Refusal struct {
 	At  time.Time `json:"at"`
 	Why string    `json:"why"`
+
+	// The rest is for the webhook. Earlier releases have stored only the Request.
+	Request string `json:"-"`
+	PodUID  string `json:"-"`
+	// Temporary says that its cause may end within seconds.
+	Temporary bool `json:"-"`
 }
 
 // SaidBy begins a refusal with its installation, unless it does already. Several installations may review the same pod, and
@@ -26,34 +32,41 @@ func SaidBy(home, why string) string {
 }
 
 // FormatRefusal returns the value of the annotation. The time comes last, because the trigger reads the beginning.
-func FormatRefusal(request string, r Refusal) string {
-	return request + ": " + safetext.EachCause(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")"
+func FormatRefusal(r Refusal) string {
+	about := r.Request + podMark + r.PodUID
+	if r.Temporary {
+		about += temporaryMark
+	}
+	return about + ": " + safetext.EachCause(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")"
 }
 
-var refusalParts = regexp.MustCompile(`^.*?: (.*) \((\S+)\)$`)
+const podMark, temporaryMark = " for pod ", " waits"
 
-// WhyRefused returns the words of the refusal, if it is about this request; otherwise "".
-func WhyRefused(request string, annotations map[string]string) string {
-	refusal := annotations[keys.AnnotationEvictionRefused]
-	why, isThis := strings.CutPrefix(refusal, request+": ")
-	if !isThis {
-		return ""
-	}
-	if parts := refusalParts.FindStringSubmatch(refusal); parts != nil {
-		return parts[1]
-	}
-	return why // the first releases have stored no time
-}
+// The first releases have stored no time.
+var refusalParts = regexp.MustCompile(`^(.*?)(?:` + podMark + `(\S*?))?(` + temporaryMark + `)?: (.*?)(?: \((\d{4}-\S+)\))?$`)
 
-// RefusalWithin returns the refusal in the annotations, if it is younger than this age; otherwise nil.
-func RefusalWithin(age time.Duration, annotations map[string]string, now time.Time) *Refusal {
+// LastRefusal returns the refusal in the annotations, or nil.
+func LastRefusal(annotations map[string]string) *Refusal {
 	parts := refusalParts.FindStringSubmatch(annotations[keys.AnnotationEvictionRefused])
 	if parts == nil {
 		return nil
 	}
-	at, err := time.Parse(time.RFC3339, parts[2])
-	if err != nil || now.Sub(at) >= age {
-		return nil
+	at, _ := time.Parse(time.RFC3339, parts[5]) // zero without one
+	return &Refusal{At: at, Why: safetext.OneLine(parts[4], 700), Request: parts[1], PodUID: parts[2], Temporary: parts[3] != ""}
+}
+
+// RefusalOf returns the refusal in the annotations, if it is about this request; otherwise nil.
+func RefusalOf(request string, annotations map[string]string) *Refusal {
+	if r := LastRefusal(annotations); r != nil && r.Request == request {
+		return r
 	}
-	return &Refusal{At: at, Why: safetext.OneLine(parts[1], 700)}
+	return nil
+}
+
+// RefusalWithin returns the refusal in the annotations, if it is younger than this age; otherwise nil.
+func RefusalWithin(age time.Duration, annotations map[string]string, now time.Time) *Refusal {
+	if r := LastRefusal(annotations); r != nil && !r.At.IsZero() && now.Sub(r.At) < age {
+		return r
+	}
+	return nil
 }

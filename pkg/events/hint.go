@@ -12,7 +12,7 @@ var (
 	statefulSetPath     = regexp.MustCompile(`^/apis/apps/[^/]+/namespaces/([^/]*)/statefulsets/([^/]*)$`)
 )
 
-// parseHint reads an event of Knative's ApiServerSource. Only its subject counts, so its data may exceed MaxData.
+// parseHint reads an event of Knative's ApiServerSource. Only its subject counts, so its data may exceed MaxRequestData.
 func parseHint(e event.Event) (Request, error) {
 	names := statefulSetPath.FindStringSubmatch(e.Subject())
 	if names == nil {

@@ -26,7 +26,7 @@ func TestAnEventOfTheApiServerSourceIsAHint(t *testing.T) {
 	e := NewDiverged(set, Diverged{}, time.Now())
 	e.SetType("dev.knative.apiserver.resource.update")
 	e.SetSubject("/apis/apps/v1/namespaces/db/statefulsets/etcd")
-	e.DataEncoded = []byte(strings.Repeat(" ", 2*MaxData))
+	e.DataEncoded = []byte(strings.Repeat(" ", 2*MaxRequestData))
 	if r, err := Parse(e); err != nil || r != (Request{Kind: KindHint, Target: set}) {
 		t.Errorf("%+v, %v", r, err)
 	}

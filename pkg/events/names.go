@@ -40,5 +40,8 @@ const (
 	SourcePerson   = "/etcdroll/kubectl"
 )
 
-// MaxData is the size in bytes of the largest payload that an event of etcdroll may have.
+// MaxData is the size in bytes of the largest payload that a report may have.
 const MaxData = 1024
+
+// MaxRequestData is the same for a request. That of the trigger cannot be shortened, and may name each pod twice.
+const MaxRequestData = 4096

@@ -1,5 +1,7 @@
 package events
 
+import "github.com/etcdroll/etcdroll/internal/rollout"
+
 // Diverged is the payload of the event with which the trigger asks the function to check a StatefulSet. If it has a UID,
 // the function compares UID, Generation, TargetRevision and Seq with the StatefulSet. If one differs, the event is
 // outdated: its Hold does not count, and it starts no rollout.
@@ -17,34 +19,9 @@ type Diverged struct {
 	Eviction *Eviction `json:"eviction,omitempty"`
 	// Hold is there if the trigger restricts the rollout.
 	Hold Hold `json:"hold,omitzero"`
-	// Dropped is there if another tool has dropped the annotations of etcdroll, until the record has its ID.
-	Dropped Dropped `json:"dropped,omitzero"`
-}
-
-// Dropped is what the trigger remembers of annotations that are gone. It can stop a rollout or repeat a hook, and never
-// allows a step.
-type Dropped struct {
-	ID string `json:"id"`
-	// UID is that of the StatefulSet that had the annotations.
-	UID string `json:"uid,omitempty"`
-	// Unknown says that the trigger has never seen annotations, because it has only just started.
-	Unknown bool `json:"unknown,omitempty"`
-	Paused  bool `json:"paused,omitempty"`
-	// OwesHook says that a pod had not passed hooks.afterEach yet.
-	OwesHook bool `json:"owesHook,omitempty"`
-	// Halt is the reason why the rollout to Target was halted, and Refusal the reason why that template was not accepted.
-	Halt    string `json:"halt,omitempty"`
-	Refusal string `json:"refusal,omitempty"`
-	Target  string `json:"target,omitempty"`
-	// Base is the revision that the pods ran before.
-	Base string `json:"base,omitempty"`
-	// Finding is the first one behind Refusal, and FailedJob the Job of the hook behind Halt.
-	Finding   string `json:"finding,omitempty"`
-	FailedJob string `json:"failedJob,omitempty"`
-	// Mismatch is a confirmed difference between the data of two members, as the JSON text of the record's key mismatch.
-	Mismatch string `json:"mismatch,omitempty"`
-	// Times is how often the annotations were dropped, if that happens again and again.
-	Times int `json:"times,omitempty"`
+	// Dropped is there if another tool has dropped the annotations of etcdroll, until the record has its ID. It can
+	// stop a rollout, hold a drain or repeat a hook, and never allows a step.
+	Dropped rollout.Dropped `json:"dropped,omitzero"`
 }
 
 // Hold is what only the trigger knows about a rollout. It can forbid steps, and never allows one.
@@ -68,6 +45,8 @@ type Eviction struct {
 	NoResponse bool `json:"noResponse,omitempty"`
 	// OnlyReviewed says that the request has AnnotationOnlyReviewed, so the function allows it only after a check of the members.
 	OnlyReviewed bool `json:"onlyReviewed,omitempty"`
+	// DryRun asks only for the answer that a real request would get. The function changes nothing.
+	DryRun bool `json:"dryRun,omitempty"`
 	// WaitedSeconds is the time since the first request to evict this pod. It is only for the history.
 	WaitedSeconds int `json:"waitedSeconds,omitempty"`
 }
@@ -129,6 +108,8 @@ type Blocked struct {
 	Reason         string      `json:"reason"`
 	Message        string      `json:"message,omitempty"`
 	Objections     []Objection `json:"objections,omitempty"`
+	// Temporary says that an eviction waits for something that may end within seconds, so the webhook holds the request.
+	Temporary bool `json:"temporary,omitempty"`
 	// Omitted counts the objections that were left out because of MaxData.
 	Omitted int `json:"omitted,omitempty"`
 }

@@ -126,8 +126,8 @@ func checkAttributes(e event.Event) error {
 	if e.Source() == "" {
 		return malformed("source", "is missing")
 	}
-	if size := len(e.Data()); size > MaxData {
-		return malformed("data", "has %d bytes, at most %d are allowed", size, MaxData)
+	if size := len(e.Data()); size > MaxRequestData {
+		return malformed("data", "has %d bytes, at most %d are allowed", size, MaxRequestData)
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func TestTheErrorNamesTheFieldThatMakesAnEventInvalid(t *testing.T) {
 		"no id":              {continueWith(func(e *event.Event) { e.Context.(*event.EventContextV1).ID = "" }), "id"},
 		"no source":          {continueWith(func(e *event.Event) { _ = e.Context.(*event.EventContextV1).SetSource("") }), "source"},
 		"old spec":           {continueWith(func(e *event.Event) { e.SetSpecVersion(event.CloudEventsVersionV03) }), "specversion"},
-		"large data":         {continueWith(func(e *event.Event) { _ = e.SetData("text/plain", make([]byte, MaxData+1)) }), "data"},
+		"large data":         {continueWith(func(e *event.Event) { _ = e.SetData("text/plain", make([]byte, MaxRequestData+1)) }), "data"},
 		"resume, no json":    {resume(event.ApplicationJSON, "halt-1"), "data"},
 		"resume, other type": {resume("text/plain", `{"haltId":"x"}`), "datacontenttype"},
 		"resume, no id":      {resume(event.ApplicationJSON, `{}`), "data.haltId"},

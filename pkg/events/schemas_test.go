@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/etcdroll/etcdroll/internal/rollout"
 )
 
 // payloads has the Go type of each event's payload. The tests compare it with the JSON schema of the event.
@@ -102,6 +104,9 @@ func compare(t *testing.T, path string, s schema, goType reflect.Type) {
 	if want := jsonType(goType); s.Type != want {
 		t.Errorf("%s: schema says %q, the struct %q", path, s.Type, want)
 		return
+	}
+	if goType == reflect.TypeFor[rollout.Mismatch]() || goType == reflect.TypeFor[rollout.Doubt]() {
+		return // parts of the record, whose format test/compat checks
 	}
 	switch goType.Kind() {
 	case reflect.Slice:

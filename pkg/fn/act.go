@@ -158,24 +158,25 @@ func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *rol
 const refusalEvery = 20 * time.Second
 
 // writeRefusal writes on the StatefulSet why a pod cannot be evicted yet, for people. Behind a broker, it writes once for
-// each request, because this is the only sign for the trigger that roll-fn works. After a conflict, the trigger's next
+// each request, and once more if a wait becomes a fault, because the trigger gets no other answer. After a conflict, the trigger's next
 // event leads to a new try.
-func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation, e events.Eviction, why string) error {
+func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation, e events.Eviction, d roll.Decision) error {
 	if observed.Object == nil { // the StatefulSet was deleted meanwhile
 		return nil
 	}
-	annotations := observed.Object.Annotations
-	if stored.WhyRefused(e.Request, annotations) != "" ||
-		!e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
+	annotations, temporary := observed.Object.Annotations, d.Eviction != roll.Refuses
+	earlier := stored.RefusalOf(e.Request, annotations)
+	isKnown := earlier != nil && (temporary || !earlier.Temporary)
+	if isKnown || !e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
 		return nil
 	}
-	refusal := stored.FormatRefusal(e.Request, stored.Refusal{At: observed.Now, Why: stored.SaidBy(a.Home, why)})
+	refusal := stored.FormatRefusal(stored.Refusal{
+		At: observed.Now, Why: stored.SaidBy(a.Home, d.Message), Request: e.Request, PodUID: e.PodUID, Temporary: temporary,
+	})
 	body, err := patch.Merge(observed.Object, map[string]any{keys.AnnotationEvictionRefused: refusal}, nil)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
 	err = a.API.PatchSet(ctx, observed.Target.Namespace, observed.Target.Name, body)
 	if apierrors.IsConflict(err) {
 		return nil

@@ -121,7 +121,7 @@ func (v *Reconciliation) response(intent roll.Intent, withEvent, withText bool, 
 		r.Text = v.Decision.Message
 	case withEvent:
 		r.Event = v.nextEvent(intent, at, parent)
-		if r.Event == nil && intent.Kind == roll.Evict && !v.gaveWay { // the tool that wants to evict the pod shows the reason
+		if intent.Kind == roll.Evict && v.deniesEviction() { // the tool that wants to evict the pod shows the reason
 			r.Event = new(events.NewReport(v.Observation.Target, v.blocked(), at, parent))
 		}
 	}

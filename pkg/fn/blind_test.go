@@ -2,6 +2,7 @@ package fn
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -22,6 +23,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/fixture"
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -30,6 +32,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
+	"github.com/etcdroll/etcdroll/test/lib/reviews"
 )
 
 // memberJoinsAfter is how long the member of a new pod has no vote. Without a probe, the pod is Ready all that time.
@@ -42,12 +45,15 @@ type blindWorld struct {
 	handler   *Handler
 	broker    bool
 	checkTime time.Duration // until the calls to the members have failed
-	outage    webhook.Outage
 	reviewer  *webhook.Reviewer
-	requests  atomic.Int64
-	underWay  sync.WaitGroup
-	cachedSet *appsv1.StatefulSet
-	cached    roll.Observed
+	lease     reviews.Lease
+	// isSilent says that the trigger does not reach the function. Otherwise it must judge no eviction itself.
+	isSilent, mayJudgeItself atomic.Bool
+	requests                 atomic.Int64
+	reviews                  atomic.Int64
+	underWay                 sync.WaitGroup
+	cachedSet                *appsv1.StatefulSet
+	cached                   roll.Observed
 }
 
 func newBlindWorld(t *testing.T, broker bool) *blindWorld { return newBlindWorldOf(t, 3, broker) }
@@ -55,7 +61,8 @@ func newBlindWorld(t *testing.T, broker bool) *blindWorld { return newBlindWorld
 func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 	time.Sleep(time.Until(noon))
 	w := &blindWorld{fakeCluster: newFakeCluster(replicas), t: t, broker: broker}
-	w.reviewer = &webhook.Reviewer{Store: w, Sink: w, Metrics: w, Log: slog.New(slog.DiscardHandler), Outage: &w.outage}
+	w.reviewer = w.newTrigger()
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // an event outlives its request
 	w.handler = newHandler(w.fakeCluster)
 	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
 	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
@@ -84,13 +91,35 @@ func (w *blindWorld) GetStatefulSet(ctx context.Context, namespace, name string)
 	return set, time.Now().Truncate(time.Second), err
 }
 
-// PatchSet ends an outage, as the trigger does after each write of the function.
+func (w *blindWorld) newTrigger() *webhook.Reviewer {
+	return &webhook.Reviewer{
+		Store: w, API: w, Sink: w, Metrics: w, Log: slog.New(slog.DiscardHandler),
+		Permits: &webhook.Permits{Client: &w.lease}, Dropped: func(string) rollout.Dropped { return rollout.Dropped{} },
+	}
+}
+
+// PatchSet tells the webhook of the write, as the trigger does.
 func (w *blindWorld) PatchSet(ctx context.Context, namespace, name string, p patch.Patch) error {
 	err := w.fakeCluster.PatchSet(ctx, namespace, name, p)
 	if err == nil {
-		w.outage.End()
+		w.reviewer.FunctionHasWritten(namespace + "/" + name)
 	}
 	return err
+}
+
+func (w *blindWorld) ReadPod(_ context.Context, _ snapshot.Set, name string) (snapshot.Pod, error) {
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	return observe.Pod(w.Pods[name], w.StatefulSet.UID), nil
+}
+
+func (w *blindWorld) ReadSet(context.Context, snapshot.Set) (roll.Observed, error) {
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	if failures := w.Fails["list pods of the trigger"]; len(failures) > 0 {
+		return roll.Observed{}, failures[0]
+	}
+	return observe.ReadWhole(w.StatefulSet, w.Pods, time.Now().Truncate(time.Second)), nil
 }
 
 // Observe is the cache of the trigger.
@@ -104,10 +133,17 @@ func (w *blindWorld) Observe(_ string, now time.Time) (*appsv1.StatefulSet, roll
 }
 
 // Send lets a broker deliver the event a second time, long after its request has ended.
-func (w *blindWorld) Send(ctx context.Context, e event.Event, _ bool) (events.Response, error) {
+func (w *blindWorld) Send(ctx context.Context, e event.Event, wantReply bool) (events.Response, error) {
+	if w.isSilent.Load() {
+		return events.Response{}, errors.New("connection refused")
+	}
 	if !w.broker {
-		got := sendRequest(w.t, w.handler, newRequest(w.t, e, preferReply).WithContext(ctx))
-		return events.Response{Status: got.status, Reply: got.event}, ctx.Err()
+		request := newRequest(w.t, e)
+		if wantReply {
+			preferReply(request)
+		}
+		got := sendRequest(w.t, w.handler, request.WithContext(ctx))
+		return events.Response{Status: got.status, Reply: got.event, Text: got.text}, ctx.Err()
 	}
 	delays := []time.Duration{20 * time.Millisecond}
 	if w.requests.Add(1)%25 == 0 {
@@ -122,18 +158,20 @@ func (w *blindWorld) Send(ctx context.Context, e event.Event, _ bool) (events.Re
 func (*blindWorld) Sent(string, string, time.Duration) {}
 
 func (w *blindWorld) Evicted(result string) {
-	if result == webhook.Unreviewed {
-		w.t.Error("the webhook takes the function for silent, and lets all evictions pass")
+	if result == webhook.Late || result == webhook.Unreviewed && !w.mayJudgeItself.Load() {
+		w.t.Errorf("an eviction is %s", result)
 	}
 }
 
 // review is one request of a tool to the webhook.
 func (w *blindWorld) review(pod, eviction string) *admissionv1.AdmissionResponse {
-	ctx, cancel := context.WithTimeout(w.t.Context(), webhook.Wait)
-	defer cancel()
-	request := &admissionv1.AdmissionRequest{UID: types.UID(fmt.Sprint(pod, time.Now().UnixMilli())), Namespace: "db", Name: pod}
+	return w.reviewBy(w.reviewer, pod, eviction)
+}
+
+func (w *blindWorld) reviewBy(trigger *webhook.Reviewer, pod, eviction string) *admissionv1.AdmissionResponse {
+	request := &admissionv1.AdmissionRequest{UID: types.UID(fmt.Sprint("review-", w.reviews.Add(1))), Namespace: "db", Name: pod}
 	request.Object.Raw = []byte(eviction)
-	return w.reviewer.Review(ctx, request)
+	return reviews.Post(w.t, trigger, request)
 }
 
 // drain asks as kubectl drain does. The new pod is Ready at once.
@@ -141,6 +179,10 @@ func (w *blindWorld) drain(name string, until time.Time) {
 	for !w.review(name, "{}").Allowed && time.Now().Before(until) {
 		time.Sleep(5 * time.Second)
 	}
+	w.replace(name)
+}
+
+func (w *blindWorld) replace(name string) {
 	w.Mu.Lock()
 	defer w.Mu.Unlock()
 	pod, now := w.Pods[name].DeepCopy(), metav1.NewTime(time.Now().Truncate(time.Second))
@@ -198,7 +240,7 @@ func (w *blindWorld) checkDrainOfAllNodes() {
 		w.t.Fatalf("the history has %+v", noted)
 	}
 	for i, e := range noted {
-		if missed := evicted[i] - time.Duration(e.WaitedSeconds)*time.Second; !e.Blind || missed.Abs() > 2*webhook.Wait {
+		if missed := evicted[i] - time.Duration(e.WaitedSeconds)*time.Second; !e.Blind || missed.Abs() > 2*reviews.Hold {
 			w.t.Errorf("the history has %+v for an eviction after %s", e, evicted[i])
 		}
 	}

@@ -38,28 +38,25 @@ func seenEarlier(a, b roll.Seen) bool {
 	return a.UID == b.UID && (olderSpec || olderRecord && a.Generation == b.Generation)
 }
 
-// toDropped returns what the trigger remembers of annotations that are gone. Its texts go into the record, so they are
-// kept short, and its reasons are ones that this version can explain.
-func toDropped(told events.Dropped) rollout.Dropped {
+// toDropped makes what the trigger tells fit for the record: its texts are short, and its reasons are ones that this
+// version can explain.
+func toDropped(told rollout.Dropped) rollout.Dropped {
 	const longestName = 100
-	short := func(text string) string { return safetext.OneLine(text, longestName) }
-	known := func(reason string, otherwise rollout.Reason) rollout.Reason {
-		if reason != "" && roll.Explain(rollout.Reason(reason)).Reason == "" {
-			return otherwise
-		}
-		return rollout.Reason(reason)
-	}
 	if len(validation.IsDNS1123Subdomain(told.FailedJob)) > 0 { // it becomes part of a printed command
 		told.FailedJob = ""
 	}
-	var mismatch rollout.Mismatch
-	if json.Unmarshal([]byte(told.Mismatch), &mismatch) != nil {
-		mismatch = rollout.Mismatch{}
+	for _, text := range []*string{&told.ID, &told.UID, &told.Target, &told.Base, &told.Finding, &told.FailedJob} {
+		*text = safetext.OneLine(*text, longestName)
 	}
-	return rollout.Dropped{
-		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
-		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
-		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times, Mismatch: mismatch,
-		Halt: known(told.Halt, rollout.ReasonRecordLost), Refusal: known(told.Refusal, rollout.ReasonGatesFailed),
+	if told.Doubt != nil && len(validation.IsDNS1123Label(told.Doubt.ID)) > 0 { // so does this
+		told.Doubt.ID = "doubt-0"
 	}
+	known := func(reason, otherwise rollout.Reason) rollout.Reason {
+		if reason != "" && roll.Explain(reason).Reason == "" {
+			return otherwise
+		}
+		return reason
+	}
+	told.Halt, told.Refusal = known(told.Halt, rollout.ReasonRecordLost), known(told.Refusal, rollout.ReasonGatesFailed)
+	return told
 }

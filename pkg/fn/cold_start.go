@@ -33,6 +33,7 @@ func (v *Reconciliation) excuseColdStart(started time.Time) {
 		// This refusal notes the blindness in the record, for the next process.
 		o.Intent.CanWait = true
 		v.Decision = roll.Next(o)
+		v.Decision.Eviction = roll.Postpones
 		v.Decision.Message = o.Set.PodName(d.Pod) + " cannot be evicted yet: " + justStarted
 	case reportsSilence && !o.StandsStill() && o.Intent.Kind != roll.Evict:
 		v.Decision = roll.Decision{Rule: d.Rule, Outcome: roll.Waiting, Reason: d.Reason, Pod: d.Pod, After: time.Second, Message: justStarted}

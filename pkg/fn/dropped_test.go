@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -16,7 +17,7 @@ func TestEachLossOfTheAnnotationsGetsItsOwnWarning(t *testing.T) {
 	for _, id := range []string{"1", "2"} {
 		cluster.StatefulSet.Annotations = map[string]string{}
 		cluster.Touch()
-		dropped := events.Dropped{ID: id, UID: string(cluster.StatefulSet.UID), Paused: true}
+		dropped := rollout.Dropped{ID: id, UID: string(cluster.StatefulSet.UID), Paused: true}
 		sendEvent(t, newHandler(cluster), events.NewDiverged(target, events.Diverged{Dropped: dropped}, noon))
 	}
 	list := cluster.kubeEvents

@@ -113,7 +113,7 @@ func TestBehindABrokerTheStatefulSetHasTheReasonOfARefusal(t *testing.T) {
 		t.Errorf("%q after %d writes, want 1 write for each request", got, len(cluster.patches))
 	}
 	e.Request = "review-2"
-	if got := send(); !strings.HasPrefix(got, "review-2: ") {
+	if got := send(); !strings.HasPrefix(got, "review-2 ") {
 		t.Errorf("the next request finds %q", got)
 	}
 	*cluster.Members[1] = healthy

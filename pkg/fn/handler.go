@@ -12,7 +12,6 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
-	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -82,6 +81,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	intent := toIntent(parent, request)
+	if intent.DryRun {
+		h.answerDryRun(w, r, request, intent, parent)
+		return
+	}
 	result := skipped()
 	if !h.isSurplus(parent, intent) {
 		result = h.handle(r.Context(), request.Target, intent, start)
@@ -95,15 +98,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	withEvent := h.Sink == nil && wantsReply(r.Header)
 	response := result.response(intent, withEvent, withText, h.Clock(), parent)
-	wasJudged := intent.Kind == roll.Evict && !result.gaveWay
-	evictionRefused := wasJudged && response.Status < http.StatusBadRequest && !result.hasWritten()
-	hasCause := result.Decision.Write == nil && result.Decision.Reason != rollout.ReasonGone && result.Decision.Reason != rollout.ReasonNotManaged
-	if evictionRefused && (request.Eviction.NoResponse || hasCause) {
-		if err := h.Actor.writeRefusal(detached, result.Observation, request.Eviction, result.Decision.Message); err != nil {
-			h.Log.Warn("refusal of an eviction not written", "set", request.Target.String(), "error", safetext.OneLine(err.Error(), 300))
-		}
-	}
 	response.send(detached, w)
+	if intent.Kind == roll.Evict {
+		h.storeRefusal(detached, result, request.Eviction)
+	}
 	kubeEventsWritten.Wait() // the caller already has the response
 	end := h.Clock()
 	logReconciliation(h.Log, request, result, response.Status, end.Sub(start))
@@ -166,13 +164,14 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 	case events.KindHint:
 		return roll.Intent{Kind: roll.Hint}
 	}
+	check := toCheck(e, r)
 	if r.Eviction.PodUID != "" {
 		return roll.Intent{
-			Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request,
-			CanWait: r.Eviction.OnlyReviewed, WaitedSeconds: max(0, r.Eviction.WaitedSeconds),
+			Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request, Dropped: check.Dropped,
+			CanWait: r.Eviction.OnlyReviewed, DryRun: r.Eviction.DryRun, WaitedSeconds: max(0, r.Eviction.WaitedSeconds),
 		}
 	}
-	return toCheck(e, r)
+	return check
 }
 
 // handle waits until no other event of its queue is handled, and then takes one step. If
@@ -211,22 +210,32 @@ func (h *Handler) step(ctx context.Context, target events.Target, intent roll.In
 	observing, cancel := context.WithDeadline(ctx, end.Add(-minActTime)) // leaves time for the write
 	defer cancel()
 	for try := 1; ; try++ {
-		result := &Reconciliation{}
-		result.Observation, result.Decision, result.Err = h.Observer.Decide(observing, target, intent)
+		result := h.reconciliation(h.Observer.Decide(observing, target, intent))
 		if result.Err != nil {
 			return result
 		}
-		result.at = h.Clock()
-		result.excuseColdStart(h.Started)
-		result.nameFaults()
 		result.Execution, result.Err = h.act(ctx, result.Observation, result.Decision, end)
-		for result.Execution.Result == Conflict && h.followRefusal(observing, result.Observation) {
+		for result.Execution.Result == Conflict && h.followRefusal(observing, result) {
 			result.Execution, result.Err = h.act(ctx, result.Observation, result.Decision, end)
 		}
 		if result.Err != nil || result.Execution.Result != Conflict || try == maxTries {
+			if intent.Kind == roll.Evict {
+				result.settleEviction()
+			}
 			return result
 		}
 	}
+}
+
+// reconciliation completes what the Observer has decided.
+func (h *Handler) reconciliation(observed *observe.Observation, decision roll.Decision, err error) *Reconciliation {
+	result := &Reconciliation{Observation: observed, Decision: decision, Err: err}
+	if err == nil {
+		result.at = h.Clock()
+		result.excuseColdStart(h.Started)
+		result.nameFaults()
+	}
+	return result
 }
 
 // act carries out the decision if there is enough time until end. It does not stop when the caller

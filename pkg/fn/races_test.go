@@ -89,6 +89,7 @@ func TestRepeatedConflictsAreNoError(t *testing.T) {
 // Case KN-11 in test/checks/cases.
 func TestTwoFunctionsAtOnceTakeOneStep(t *testing.T) {
 	cluster := clusterWithLeaderMove()
+	cluster.MoveErr = context.DeadlineExceeded // so the move is still under way when the second function reads again
 	bothHaveRead := func() bool { return cluster.Count("get statefulset") >= 2 }
 	cluster.Before["patch statefulset"] = func() { // the first function waits here for the second
 		deadline := time.Now().Add(10 * time.Second)

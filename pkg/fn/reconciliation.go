@@ -79,6 +79,7 @@ func (v *Reconciliation) blocked() events.Blocked {
 	return events.Blocked{
 		Seq: v.seq(), TargetRevision: v.Observation.Set.UpdateRevision,
 		Reason: string(decision.Reason), Message: decision.Message, Objections: objections(decision.Verdict),
+		Temporary: v.Observation.Intent.Kind == roll.Evict && decision.Eviction != roll.Refuses,
 	}
 }
 

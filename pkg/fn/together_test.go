@@ -17,7 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/etcd/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
+	"github.com/etcdroll/etcdroll/test/lib/reviews"
 )
 
 // slowMembers answers only after the read of a member without peers has timed out.
@@ -64,7 +64,7 @@ func (w *blindWorld) checkSickMemberGoesAtOnce(apart, sickAfter time.Duration) {
 	for i := range sick {
 		drains.Go(func() {
 			time.Sleep(time.Duration(i) * apart)
-			if allowed, _ := w.asks(fmt.Sprint("etcd-", i), 5*time.Second, sickAfter+webhook.Wait); allowed {
+			if allowed, _ := w.asks(fmt.Sprint("etcd-", i), 5*time.Second, sickAfter+reviews.Hold); allowed {
 				w.t.Errorf("etcd-%d is healthy, and is evicted beside the sick member", i)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -344,5 +345,20 @@ func TestDoctorNoticesAFunctionThatRefusesTheNamespace(t *testing.T) {
 		if found := ofCheck(findings, "Sink")[0]; (found.Code == "NamespaceRefused") != refused || (found.Severity == check.Stop) != refused {
 			t.Errorf("the function has the list %q: %+v", list, found)
 		}
+	}
+}
+
+// A Role that somebody maintains by hand may still name only the first Lease. The probe of the webhook passes then.
+func TestDoctorFindsARoleWithoutTheLeaseOfTheWebhook(t *testing.T) {
+	cluster := doctorCluster(withTriggerVariable("ETCDROLL_LISTEN_EVICTIONS", ":8443"))
+	cluster.add(t, newPod(0, oldRevision))
+	cluster.answerDryRuns(t, true, nil)
+	cluster.client.PrependReactor("create", "localsubjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		asked := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.LocalSubjectAccessReview).Spec
+		return asked.ResourceAttributes.Name == "etcdroll-trigger-evictions", &authorizationv1.LocalSubjectAccessReview{}, nil
+	})
+	exit, findings := findingsOf(t, cluster, "doctor")
+	if wantFinding(t, ofCheck(findings, "Evictions"), "RightMissing"); exit != plugin.ExitStop {
+		t.Errorf("exit code %d", exit)
 	}
 }

@@ -71,7 +71,7 @@ func TestStatusAndDoctorShowARecentRefusalOfADrain(t *testing.T) {
 	const why = "etcd-1 cannot be evicted yet: etcd-2 is not Ready (needed: all)"
 	for age, isShown := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
 		cluster := doctorCluster(func(o *installedObjects) {
-			o.set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal("r", stored.Refusal{At: noon.Add(-age), Why: why})
+			o.set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal(stored.Refusal{At: noon.Add(-age), Why: why})
 		})
 		for _, command := range []string{"status etcd", "status -o wide", "status etcd -o json", "doctor"} {
 			cluster.out.Reset()

@@ -40,7 +40,7 @@ func betweenTwoSteps(set *appsv1.StatefulSet) {
 
 func withARefusedDrain(set *appsv1.StatefulSet) {
 	refusal := stored.Refusal{At: noon.Add(-time.Minute), Why: "etcd-1 cannot be evicted yet: no member answers"}
-	set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal("r", refusal)
+	set.Annotations[keys.AnnotationEvictionRefused] = stored.FormatRefusal(refusal)
 }
 
 func TestEachStandstillSaysThatEtcdrollIsNotRunning(t *testing.T) {

@@ -96,6 +96,12 @@ func (o *Observer) Decide(ctx context.Context, target events.Target, intent roll
 	return o.readUntilDecided(ctx, s)
 }
 
+// DecideAgain is for an observation whose record the caller has renewed. It reads nothing twice.
+func (o *Observer) DecideAgain(ctx context.Context, s *Observation) (*Observation, roll.Decision, error) {
+	s.updateNow(o.Clock())
+	return o.readUntilDecided(ctx, s)
+}
+
 // readUntilDecided adds to the observation what roll.Next asks for, until there is a decision.
 func (o *Observer) readUntilDecided(ctx context.Context, s *Observation) (*Observation, roll.Decision, error) {
 	for {

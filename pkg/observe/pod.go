@@ -56,7 +56,7 @@ func Pod(pod *corev1.Pod, owner types.UID) snapshot.Pod {
 		if s.State.Running != nil {
 			p.Started, p.FirstRun = s.State.Running.StartedAt.Time, s.RestartCount == 0
 		}
-		p.HasReadinessProbe = etcd.Container.ReadinessProbe != nil
+		p.NeverStarted = pod.Status.Phase == corev1.PodPending && !hasRun(s)
 		p.SidecarFails = s.Name != "" && !p.Ready && sidecarFails(pod, s)
 	}
 	if !p.Ready {
@@ -67,6 +67,10 @@ func Pod(pod *corev1.Pod, owner types.UID) snapshot.Pod {
 		p.NodeSilent = containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0
 	}
 	return p
+}
+
+func hasRun(s corev1.ContainerStatus) bool {
+	return s.State.Running != nil || s.State.Terminated != nil || s.LastTerminationState.Terminated != nil || s.RestartCount > 0
 }
 
 // sidecarFails reports whether the pod would be unready whatever etcd does, so that this says nothing about its member.

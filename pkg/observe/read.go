@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/snapshot"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/successor"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -29,6 +30,21 @@ func Read(set *appsv1.StatefulSet, pod func(name string) *corev1.Pod, now time.T
 		s.Pods = append(s.Pods, Pod(pod(s.Set.PodName(i)), set.UID))
 	}
 	return s.Observed
+}
+
+// ReadWhole is Read for objects that are recent and whole. It also compares the version of etcd in each pod with the
+// template's, so that roll.WithoutFunction can judge an eviction.
+func ReadWhole(set *appsv1.StatefulSet, pods map[string]*corev1.Pod, now time.Time) roll.Observed {
+	o := Read(set, func(name string) *corev1.Pod { return pods[name] }, now)
+	c := successor.Cluster{Template: set, Running: make([]*appsv1.StatefulSet, len(o.Pods))}
+	o.Successors = make([]snapshot.Successor, len(o.Pods))
+	for i, pod := range o.Pods {
+		if pod.Owned {
+			c.Running[i] = podspec.AsTemplate(set, pods[o.Set.PodName(i)])
+		}
+		o.Successors[i].HigherMinor, o.Successors[i].MayChangeMinor = c.CompareMinor(i)
+	}
+	return o
 }
 
 // Measure reads everything, even what the decision does not need, so that kubectl etcdroll can show it. Only the function may

@@ -81,8 +81,8 @@ func (v *view) movesBlindly(index int) bool { return v.o.isStranded(index) && v.
 
 // onTrust returns the snapshot in which each Ready pod is a healthy member.
 //
-// A pod without a readiness probe is Ready before its member has joined, for which a rollout allows HealthTimeout. Nothing
-// else keeps two blind evictions apart, so no override shortens this wait.
+// A pod can be Ready before its member has joined, even with a readiness probe, and a rollout allows HealthTimeout for
+// that. Nothing else keeps two blind evictions apart, so no override shortens this wait.
 func onTrust(s snapshot.Snapshot) snapshot.Snapshot {
 	s.Members = make([]snapshot.Member, len(s.Pods))
 	for i, pod := range s.Pods {
@@ -90,10 +90,8 @@ func onTrust(s snapshot.Snapshot) snapshot.Snapshot {
 			s.Members[i] = snapshot.Member{Reached: true, Read: snapshot.Yes}
 		}
 	}
-	if slices.ContainsFunc(s.Pods, func(p snapshot.Pod) bool { return p.Ready && !p.HasReadinessProbe }) {
-		s.Limits.Cooldown = max(s.Limits.Cooldown, s.Limits.HealthTimeout)
-		s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o snapshot.Override) bool { return o.Gate == guard.ReadyLongEnough })
-	}
+	s.Limits.Cooldown = max(s.Limits.Cooldown, s.Limits.HealthTimeout)
+	s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o snapshot.Override) bool { return o.Gate == guard.ReadyLongEnough })
 	return s
 }
 
@@ -147,7 +145,7 @@ func (v *view) bringsNewMinor() bool {
 // neither a member that hangs in a Ready pod, nor that its peers would turn a new connection away.
 func (v *view) doubtBesideBlindness() string {
 	switch problem := v.o.ConfigProblem; {
-	case v.o.Halted() && v.o.Status.Reason == rollout.ReasonNotHealthy:
+	case v.o.Halted() && v.o.Status.Reason == rollout.ReasonNotHealthy, v.rec.Dropped.Halt == rollout.ReasonNotHealthy:
 		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered"
 	case v.rec.Mismatch.Confirmed:
 		return "two members have had different data, and etcdroll cannot see whether they agree again"
@@ -159,6 +157,9 @@ func (v *view) doubtBesideBlindness() string {
 
 // whyBlind blames the function and no member. It may end with a command.
 func (v *view) whyBlind() string {
+	if v.o.withoutFunction {
+		return "only the function can ask the members"
+	}
 	member := v.o.Member(slices.IndexFunc(v.o.Pods, func(p snapshot.Pod) bool { return p.Ready }))
 	if problem := v.o.ConfigProblem; problem != nil && !givesNoAnswer(member) {
 		return "the function can ask no member: " + problem.Message

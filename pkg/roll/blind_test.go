@@ -51,12 +51,6 @@ func rejectsLogin(o *Observed) {
 
 func underOnDelete(o *Observed) { o.Set.Strategy, o.Set.Partition = snapshot.OnDelete, 0 }
 
-func withProbes(o *Observed) {
-	for i := range o.Pods {
-		o.Pods[i].HasReadinessProbe = true
-	}
-}
-
 // Case SS-52 in test/checks/cases.
 func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 	waitingTemplate := afterStep(with(outdated(3), windowClosed, underOnDelete))
@@ -156,7 +150,7 @@ func TestARestartNeverGoesOnBlindly(t *testing.T) {
 	}
 }
 
-// Without a readiness probe, the new pod is Ready at once.
+// The new pod is Ready at once: it has no readiness probe, or one that passes for a member which has not joined.
 // Case SS-52 in test/checks/cases.
 func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 	noWaits := func(o *Observed) {
@@ -169,9 +163,6 @@ func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 	}
 	if _, d, waited := drained(with(o, recreated(0, 0)), 1, 5*time.Second); waited != time.Minute {
 		t.Errorf("after %s: %s", waited, d)
-	}
-	if _, d, waited := drained(with(o, recreated(0, 0), withProbes), 1, 5*time.Second); waited > 5*time.Second {
-		t.Errorf("with a probe, after %s: %s", waited, d)
 	}
 }
 

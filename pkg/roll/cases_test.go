@@ -26,7 +26,7 @@ func TestAPodThatIsAlreadyUpdatedIsNotReplaced(t *testing.T) {
 			o = with(o, updated(d.Pod))
 		}
 		if d.Step == rollout.StepMove {
-			o = with(o, elected(memberIndex(d.Effect.To)), later(pastMoveCooldown))
+			o = with(o, elected(memberIndex(d.Effect.To)), later(time.Second))
 		}
 	}
 	if len(replaced) != 2 || replaced[0] != 2 || replaced[1] != 1 {
@@ -118,17 +118,16 @@ func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 	}
 }
 
-// Member 2 leads, and its pod is replaced next. So the leadership moves to member 0 first. Then
-// clients get five seconds to reconnect.
+// Member 2 leads, and its pod is replaced next. So the leadership moves to member 0 first.
 // Case ET-38 in test/checks/cases.
-func TestNoPodIsReplacedRightAfterALeaderMove(t *testing.T) {
-	o := afterStep(with(outdated(3), ledBy(2)), later(time.Second), elected(0))
-	left := o.Limits.MoveCooldown() - time.Second
-	if d := Next(o); d.Outcome != Waiting || d.Reason != rollout.ReasonMovingLeader || d.After.Round(time.Second) != left {
-		t.Errorf("one second after the move: %s, check again after %s", d, d.After)
+func TestTheOldLeaderStopsAsSoonAsEachFollowerFollowsTheNewOne(t *testing.T) {
+	before := afterStep(with(outdated(3), ledBy(2)), later(time.Second))
+	o := with(before, elected(0))
+	if d := Next(with(o, func(o *Observed) { o.Members[1] = before.Members[1] })); d.Outcome != Waiting || d.Reason != rollout.ReasonMovingLeader {
+		t.Errorf("member 1 still follows the old leader: %s", d)
 	}
-	if d := Next(with(o, later(left))); d.Step != rollout.StepReplace {
-		t.Errorf("five seconds after the move: %s", d)
+	if d := Next(o); d.Step != rollout.StepReplace {
+		t.Errorf("one second after the move: %s", d)
 	}
 }
 

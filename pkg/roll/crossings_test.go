@@ -45,7 +45,7 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 		for range 3 {
 			o = show(t, fmt.Sprint("drain asks for etcd-", i), with(o, evict(i)))
 			if s := o.Record.Step; s != nil && s.Kind == rollout.StepMove {
-				o = with(o, elected(s.ToIndex), later(pastMoveCooldown))
+				o = with(o, elected(s.ToIndex), later(time.Second))
 				continue
 			}
 			break

@@ -74,6 +74,9 @@ type Decision struct {
 	// trigger sends one event after each change.
 	WatchesPods bool
 
+	// Eviction is what the decision says to a request for one.
+	Eviction EvictionAnswer
+
 	// InLoop says that the write has been undone so often that it is no news. NewLoop is set when it is time to say so.
 	InLoop  bool
 	NewLoop *Loop

@@ -97,7 +97,8 @@
 // Jobs run, and a leader hands over. The rehearsal may already run during the cool-down of the step before.
 //
 // An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go). With
-// five or more members, a drain needs all others healthy, but only a quorum of them past the cool-down.
+// five or more members, a drain needs all others healthy, but only a quorum of them past the cool-down. A pod in which etcd
+// has never started needs no quorum. While the function is silent, the trigger asks the same rule (eviction_unaided.go).
 //
 // A wait holds only the restart (rules_arrival.go). The gates about the template run during each one but a halt, and before
 // a window also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do
@@ -131,7 +132,8 @@
 //   - I1, for guarantee 1. Only takeDown and allowEviction let a pod stop, while the StatefulSet is locked, and after
 //     the gates have found that the others are up and a quorum. A pod that is down, or whose member is no voter, costs
 //     no vote, so others may be down too. The resourceVersion lets only one of two functions write, and the caller
-//     reads the other pods again right before. No other step follows until the new pod is up.
+//     reads the other pods again right before. No other step follows until the new pod is up. A permission that the
+//     trigger gives alone cannot be written there, so it goes through a Lease (pkg/trigger/webhook/permits.go).
 //   - I2, for guarantee 2. needsLeaderMove puts a hand-over before the step, and who leads is the last thing read
 //     before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks again. A
 //     leader before etcd 3.3 hands over by itself. A drain goes on if the function is blind, or the move keeps failing.

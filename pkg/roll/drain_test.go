@@ -247,7 +247,7 @@ func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
 		"the new pod is not Ready":      {with(converged(5), recreated(2, 0), down(2)), false},
 		"its member does not serve":     {with(converged(5), recreated(2, 0), lacksPeers(2)), false},
 		"its member is behind":          {with(converged(5), recreated(2, 0), lagsBehind(2)), false},
-		"the function is blind":         {with(converged(5), recreated(2, 0), withProbes, blind), false},
+		"the function is blind":         {with(converged(5), recreated(2, 0), blind), false},
 		"the pod gets the new template": {with(getsTemplate, updated(2), recreated(2, 0)), false},
 	} {
 		if d := Next(with(c.o, evict(1))); (d.Step == rollout.StepEvict) != c.goes {

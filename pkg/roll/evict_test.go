@@ -135,18 +135,18 @@ func TestTheLeadershipMovesToAMemberWhoseNodeIsNotDrained(t *testing.T) {
 	}
 }
 
-// A whole eviction of the leader: the leadership moves, clients get five seconds, the pod
+// A whole eviction of the leader: the leadership moves, the pod
 // may go, and the StatefulSet is idle again.
 func TestAnEvictionOfTheLeaderFromTheRequestToTheEnd(t *testing.T) {
 	idle := converged(3)
-	o := afterStep(with(idle, evict(0)), elected(2))
-	if d := Next(with(o, later(time.Second))); d.Write != nil || d.Reason != rollout.ReasonMovingLeader {
-		t.Fatalf("a second after the leader has moved: %s", d)
+	o := afterStep(with(idle, evict(0)), later(time.Second))
+	if d := Next(o); d.Write != nil || d.Reason != rollout.ReasonMovingLeader || d.Eviction != Postpones {
+		t.Fatalf("before the leader has moved: %s", d)
 	}
-	o = with(o, later(pastMoveCooldown))
+	o = with(o, elected(2))
 	allowed := Next(o)
 	if allowed.Step != rollout.StepEvict || allowed.Write.Record.Eviction.AllowedRequest != "request-1" || allowed.Write.Record.LeaderMoves != 1 || allowed.Write.Record.UnplannedElections != 0 {
-		t.Fatalf("six seconds after the leader has moved: %s", allowed)
+		t.Fatalf("after the leader has moved: %s", allowed)
 	}
 	o = with(o, written(allowed), ordinaryEvent, later(time.Second), terminating(0))
 	if d := Next(o); d.Outcome != Waiting || d.Write != nil {

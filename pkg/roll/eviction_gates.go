@@ -18,6 +18,7 @@ import (
 // the pod broken, so that only the other members must be healthy. Each branch leaves out the gates that would protect
 // nothing, or adds one:
 //
+//   - A pod in which etcd has never started takes nothing from anybody, even if the others are no quorum.
 //   - A member that is no voter takes nothing from the others, so they need only be a quorum that has caught up.
 //   - A pod that is down, and comes back with the same template, cannot be worse off.
 //   - A pod that comes back with another template may change its version of etcd, which is judged too.
@@ -39,6 +40,9 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 		plan = plan.Despite(v.o.podsWhere(func(i int) bool { return i != index && !serves(s.Member(i)) })...)
 	}
 	verdict := guard.Judge(s, plan).For(gates)
+	if v.o.withoutFunction { // with neither the ConfigMaps nor the settings, these gates would refuse sound templates
+		verdict = verdict.Without(guard.TemplateSafe, guard.ChangeSafe)
+	}
 	if blind {
 		verdict = verdict.Only(gatesOnTrust...)
 	} else if !v.o.Intent.CanWait && !getsTarget {
@@ -53,6 +57,9 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 		// The member's own version counts: while it is the last old one, the others can still go back.
 		s.Set.UpdateRevision, plan.PodBroken = revision, !s.Member(index).Reached
 		verdict = append(verdict, guard.JudgeGate(guard.UpgradeSupported, s, plan))
+	}
+	if v.o.runsNoMember(index) { // Kubernetes asks no budget about such a pod either
+		return append(verdict.Only(guard.StatusCurrent), onlyTemplate(verdict)...)
 	}
 	if v.alreadyInterrupted(index) { // there is no quorum left to lose; only the data and the other pod must be safe
 		return verdict.Only(guard.PodsReady, guard.TemplateSafe, guard.ChangeSafe)

@@ -26,7 +26,6 @@ const (
 	pastCallWindow    = 9 * time.Second
 	pastReplaceWindow = 11 * time.Second
 	pastCooldown      = 31 * time.Second
-	pastMoveCooldown  = 6 * time.Second
 )
 
 // memberID is the id of member i.

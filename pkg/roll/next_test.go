@@ -126,20 +126,16 @@ func TestNextDecidesForEachState(t *testing.T) {
 }
 
 // Kubernetes timestamps are whole seconds, so a waiting time ends when a new second begins. The next check comes
-// 50 ms later, so that it is certainly not too early. In coolingDown and leaderMoved, the waiting time ends 3 s
+// 50 ms later, so that it is certainly not too early. In coolingDown, the waiting time ends 3 s
 // after the present second began.
 func TestWaitingEndsRightAfterAFullSecond(t *testing.T) {
 	coolingDown := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent)
 	coolingDown.Pods[0].ReadyChanged = noon.Add(-27 * time.Second)
-	leaderMoved := outdated(3)
-	leaderMoved.Record = rollout.Record{UID: "set-1", Target: newRev, Seq: 4, Term: 5, MovedAt: noon.Add(-2 * time.Second)}
-	for _, o := range []Observed{coolingDown, leaderMoved} {
-		for intoSecond, want := range map[time.Duration]time.Duration{
-			0: 3050 * time.Millisecond, 700 * time.Millisecond: 2350 * time.Millisecond, 999 * time.Millisecond: 2051 * time.Millisecond} {
-			o.SinceFullSecond = intoSecond
-			if d := Next(o); d.Outcome != Waiting || d.After != want {
-				t.Errorf("%v into the second: %s, check again after %v, want %v", intoSecond, d, d.After, want)
-			}
+	for intoSecond, want := range map[time.Duration]time.Duration{
+		0: 3050 * time.Millisecond, 700 * time.Millisecond: 2350 * time.Millisecond, 999 * time.Millisecond: 2051 * time.Millisecond} {
+		coolingDown.SinceFullSecond = intoSecond
+		if d := Next(coolingDown); d.Outcome != Waiting || d.After != want {
+			t.Errorf("%v into the second: %s, check again after %v, want %v", intoSecond, d, d.After, want)
 		}
 	}
 	coolingDown.Pods[0].ReadyChanged, coolingDown.SinceFullSecond = noon.Add(-29*time.Second), 999*time.Millisecond
@@ -326,7 +322,7 @@ func TestALeaderMoveIsNotFinishedBeforeTheTermChanges(t *testing.T) {
 // not explain are unplanned elections.
 // Case ET-20 in test/checks/cases.
 func TestLeaderMovesAreNotCountedAsUnplannedElections(t *testing.T) {
-	moving := afterStep(with(outdated(3), ledBy(2)), later(pastMoveCooldown)) // etcdroll asks member 2 to hand over to member 0
+	moving := afterStep(with(outdated(3), ledBy(2)), later(time.Second)) // etcdroll asks member 2 to hand over to member 0
 	d := Next(with(moving, elected(0)))
 	if r := d.Write.Record; d.Step != rollout.StepReplace || r.LeaderMoves != 1 || r.UnplannedElections != 0 {
 		t.Errorf("a planned move: %s, record %+v", d, r)

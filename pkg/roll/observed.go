@@ -28,12 +28,14 @@ type Intent struct {
 	Hold   *rollout.Hold // for a Check by the trigger; nil leaves the recorded one
 	Seen   Seen          // for a Check by the trigger
 
-	Dropped rollout.Dropped // for a Check by the trigger
+	Dropped rollout.Dropped // for a Check by the trigger, and for Evict
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string
 	// CanWait says that no drain depends on the eviction. It then waits for more gates, and for a function that sees.
 	CanWait bool
+	// DryRun says that nobody may act on the decision. No rule reads it, so that it gets the answer of a real request.
+	DryRun bool
 	// WaitedSeconds is how long tools have asked for the pod. It is only for the history.
 	WaitedSeconds int
 }
@@ -66,6 +68,10 @@ type Observed struct {
 	SinceFullSecond time.Duration
 
 	OnlyMetadata bool // of the pods was read, as in the trigger; so it is unknown whether they are Ready
+
+	// withoutFunction says that the trigger judges an eviction (eviction_unaided.go). It has read the StatefulSet and its
+	// pods, and no setting, ConfigMap, claim or member.
+	withoutFunction bool
 
 	Unauthenticated    bool            // the function accepts events without a token; an annotation shows this
 	OwnsPartitionField bool            // etcdroll is a field manager that owns partition, or does not own the objects around it yet

@@ -121,6 +121,18 @@ func chanceToStart(p snapshot.Pod) time.Time {
 	return latestOf(p.Created, p.Started)
 }
 
+// isStarting says that the pod is being replaced, or is so new that its member may not have joined yet.
+func (o *Observed) isStarting(i int) bool {
+	switch pod := o.Pod(i); {
+	case !pod.Exists:
+		return o.state(i) == podWaiting
+	case pod.Terminating:
+		return o.Now.Before(pod.StuckAt())
+	default:
+		return pod.Trouble == snapshot.NoTrouble && !o.hasLasted(chanceToStart(pod), o.Limits.HealthTimeout)
+	}
+}
+
 // etcdMayRunIn is false if Kubernetes says that etcd has not started, or cannot. The trouble of a sidecar is not etcd's.
 func etcdMayRunIn(p snapshot.Pod) bool {
 	runs := !p.Started.IsZero() && p.Trouble == snapshot.NoTrouble
@@ -145,6 +157,9 @@ func (o *Observed) surelyHasNoVote(i int) bool {
 	}
 	return !etcdMayRunIn(o.Pod(i))
 }
+
+// runsNoMember also asks the member, because the status of a pod is a moment late.
+func (o *Observed) runsNoMember(i int) bool { return o.Pod(i).NeverStarted && !o.hasAnswered(i) }
 
 // isNoVoter is for evictions, which cannot wait for a second check. Beside a failed read, it takes the pod's failing
 // probe as evidence.

@@ -408,7 +408,7 @@ func checkMoves(t *testing.T, leader int, toReplace []bool, strategy snapshot.St
 		switch {
 		case d.Effect.Kind == MoveLeader:
 			moves++
-			o = with(o, elected(memberIndex(d.Effect.To)), later(pastMoveCooldown))
+			o = with(o, elected(memberIndex(d.Effect.To)), later(time.Second))
 		case d.Step == rollout.StepReplace || d.Step == rollout.StepDelete:
 			if !left[d.Pod] {
 				t.Fatalf("leader %d, to replace %v: pod %d is updated already", leader, toReplace, d.Pod)

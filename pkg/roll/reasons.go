@@ -55,7 +55,7 @@ var Reasons = []Explanation{
 		advice.Say("Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs.")),
 	normal(rollout.ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again."),
 	normal(rollout.ReasonCurrentRevisionSet, "etcdroll has chosen the template from which Kubernetes creates missing pods."),
-	normal(rollout.ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect."),
+	normal(rollout.ReasonMovingLeader, "The leadership moves to another member. etcdroll goes on when each follower follows the new leader."),
 	normal(rollout.ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready."),
 	normal(rollout.ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet."),
 	normal(rollout.ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default."),

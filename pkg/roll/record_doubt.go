@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/snapshot"
+	"github.com/etcdroll/etcdroll/internal/snapshot/quorum"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -40,8 +41,12 @@ func noteDoubt(r *rollout.Record, o *Observed) {
 	}
 	now := rollout.Doubt{ID: "doubt-" + strconv.FormatInt(r.Seq, 10)}
 	for i, pod := range o.Pods {
-		if o.countsAsSick(i, slices.Contains(before.Sick, pod.UID)) {
+		against := o.evidenceAgainst(i, evidenceIn(before, pod.UID))
+		if against != noEvidence {
 			now.Sick = append(now.Sick, pod.UID)
+		}
+		if against == onlySilence {
+			now.Silent = append(now.Silent, pod.UID)
 		}
 	}
 	for _, f := range faultReadings {
@@ -52,30 +57,63 @@ func noteDoubt(r *rollout.Record, o *Observed) {
 	switch {
 	case len(now.Sick)+len(now.Faults) == 0:
 		r.Doubt = nil
-	case !slices.Equal(now.Sick, before.Sick) || !slices.Equal(now.Faults, before.Faults):
+	case !slices.Equal(now.Sick, before.Sick), !slices.Equal(now.Silent, before.Silent), !slices.Equal(now.Faults, before.Faults):
 		r.Doubt = &now
 	}
 }
 
-// countsAsSick says that this reading shows the member to be sick, or says nothing against an earlier one that has.
-func (o *Observed) countsAsSick(i int, wasSick bool) bool {
+// evidence is what the readings have shown against one member, the weakest first.
+type evidence uint8
+
+const (
+	noEvidence  evidence = iota
+	onlySilence          // it has not answered, while others have
+	seenSick             // its own answer has shown a fault
+)
+
+func evidenceIn(d rollout.Doubt, podUID string) evidence {
+	switch {
+	case slices.Contains(d.Silent, podUID):
+		return onlySilence
+	case slices.Contains(d.Sick, podUID):
+		return seenSick
+	}
+	return noEvidence
+}
+
+// evidenceAgainst adds this reading to what the earlier ones have shown against the member.
+func (o *Observed) evidenceAgainst(i int, earlier evidence) evidence {
+	if earlier == onlySilence && o.hasAnswered(i) {
+		earlier = noEvidence
+	}
 	m := o.Member(i)
 	keepsUp := snapshot.Lag(o.Snapshot, m) == 0
 	switch {
 	case o.isSeenHealthy(i):
-		return false
+		return noEvidence
 	case rejectsCredentials(m) && (!m.Reached || m.Leader != 0 && keepsUp):
-		// A member that is cut off can reject credentials too, so this shows no recovery.
-		return wasSick
+		// A member that is cut off can reject credentials too, so this shows no recovery from a fault that was seen.
+		return earlier
 	case serves(m) && !m.Learner && keepsUp: // only the leader's index is missing, to compare with
-		return wasSick
+		return earlier
 	case m.Reached && m.Leader == 0 && !o.Pod(i).Missing():
 		// etcd answers no client before it has joined. So however new its pod is, this member has lost its peers since.
-		return true
-	case !o.anyPod(o.hasAnswered), !o.hasHadTimeToJoin(i):
-		return wasSick
+		return seenSick
+	case !o.hasHadTimeToJoin(i):
+		return earlier
+	case o.hasAnswered(i):
+		return seenSick
+	case o.silenceIsOurs():
+		return earlier
 	}
-	return true
+	return max(earlier, onlySilence)
+}
+
+// silenceIsOurs says that the missing answers show a fault on the way to the members: nobody answers, or one member
+// serves, which it could not if all the silent ones were down.
+func (o *Observed) silenceIsOurs() bool {
+	answering := len(o.podsWhere(o.hasAnswered))
+	return answering == 0 || o.hasQuorum() && answering < quorum.OfPods(o.Set.Replicas)
 }
 
 func (o *Observed) isSeenHealthy(i int) bool {

@@ -1,6 +1,8 @@
 package roll
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,14 +31,18 @@ func readsHealthy(o *Observed) {
 
 // lostReadings are the ways in which a reading shows no member. Each replaces the reading before it.
 var lostReadings = map[string]func(*Observed){
-	"timeouts":                   cutOffFromAll(snapshot.TimedOut),
-	"refused connections":        cutOffFromAll(snapshot.Unreachable),
-	"a proxy that is no etcd":    cutOffFromAll(snapshot.OtherProblem),
+	"timeouts":                cutOffFromAll(snapshot.TimedOut),
+	"refused connections":     cutOffFromAll(snapshot.Unreachable),
+	"a proxy that is no etcd": cutOffFromAll(snapshot.OtherProblem),
+	"a missing Secret":        func(o *Observed) { blind(o); cannotAsk(rollout.ConfigProblem{})(o) },
+	"settings without TLS":    func(o *Observed) { blind(o); lostSettings(o) },
+}
+
+// rejections are the ways in which each member answers, but tells nothing about its health.
+var rejections = map[string]func(*Observed){
 	"rejected certificates":      cutOffFromAll(snapshot.CertificateRefused),
 	"a rejected password":        cutOffFromAll(snapshot.Unauthenticated),
 	"only Status needs no login": func(o *Observed) { readsHealthy(o); rejectsLogin(o) },
-	"a missing Secret":           func(o *Observed) { blind(o); cannotAsk(rollout.ConfigProblem{})(o) },
-	"settings without TLS":       func(o *Observed) { blind(o); lostSettings(o) },
 }
 
 func losing(reading func(*Observed)) func(*Observed) {
@@ -62,6 +68,9 @@ func TestWhatAReadingHasShownOutlastsAnyNumberOfLostOnes(t *testing.T) {
 	idle := func(changes ...func(*Observed)) Observed { return refused(t, with(converged(3), changes...)) }
 	rolling := func(o Observed) Observed { o, _ = watched(o, 0); return with(o, later(time.Minute)) }
 	readyAgain := func(o *Observed) { o.Pods[2].Ready = true }
+	onlySilent := []string{
+		"a member hangs", "it has never joined", "its probe has failed once", "a rollout has seen it", "a pause has seen it", "a template has come since",
+	}
 	for name, c := range map[string]struct {
 		o    Observed
 		says string
@@ -81,7 +90,11 @@ func TestWhatAReadingHasShownOutlastsAnyNumberOfLostOnes(t *testing.T) {
 		"a voter without a pod":     {idle(listsAlso(snapshot.Peer{ID: 9})), "did not match the pods"},
 		"a cluster of its own":      {idle(func(o *Observed) { o.Members[2].Cluster = 8 }), "did not match the pods"},
 	} {
-		for how, lost := range lostReadings {
+		readings := maps.Clone(lostReadings)
+		if !slices.Contains(onlySilent, name) {
+			maps.Copy(readings, rejections)
+		}
+		for how, lost := range readings {
 			o := with(c.o, losing(lost))
 			for range 3 {
 				d := Next(with(o, evict(1)))
@@ -151,10 +164,52 @@ func TestAMemberThatIsSilentWhileOthersRejectTheCredentialsHoldsADrain(t *testin
 		if mayGo(o, 1) || mayGo(with(o, blind), 1) || !mayGo(o, 2) {
 			t.Errorf("problem %d: %+v", problem, o.Record.Doubt)
 		}
-		// Without any credentials, also a member that is cut off rejects a request at once.
-		if mayGo(with(o, cutOffFromAll(problem)), 1) || !mayGo(with(o, readsHealthy), 1) {
-			t.Errorf("problem %d: only a reading that sees the member healthy may end the doubt", problem)
+	}
+}
+
+// Case SS-52 in test/checks/cases.
+func TestADoubtThatRestsOnlyOnSilenceEndsWithAnyAnswerOfThatMember(t *testing.T) {
+	for how, rejects := range rejections {
+		silent := refused(t, with(converged(3), losing(rejects), timesOut(2)))
+		if !mayGo(with(silent, losing(rejects)), 1) {
+			t.Errorf("%s: %s", how, Next(with(silent, losing(rejects), evict(1))))
 		}
+		// A member that is cut off rejects credentials too.
+		seenBefore := refused(t, with(refused(t, with(converged(3), lacksPeers(2))), losing(rejects), timesOut(2)))
+		if mayGo(with(seenBefore, losing(rejects)), 1) {
+			t.Errorf("%s: a silence has wiped out the fault before it", how)
+		}
+	}
+}
+
+// A NetworkPolicy reaches one node later than the others, so one reading sees only etcd-0, which serves.
+// Case SS-52 in test/checks/cases.
+func TestAMajorityThatIsSilentBesideAMemberThatServesAddsNoDoubt(t *testing.T) {
+	uneven := func(o Observed) Observed {
+		return with(refused(t, with(o, readsHealthy, timesOut(1), timesOut(2))), cutOffFromAll(snapshot.TimedOut))
+	}
+	if o := uneven(converged(3)); !mayGo(o, 0) {
+		t.Errorf("%+v", o.Record.Doubt)
+	}
+	if mayGo(uneven(refused(t, with(converged(3), timesOut(2)))), 0) {
+		t.Error("that reading has ended an earlier doubt")
+	}
+	if mayGo(with(refused(t, with(converged(3), lacksPeers(0), timesOut(1), timesOut(2))), blind), 0) {
+		t.Error("no doubt, although no member has served")
+	}
+}
+
+// The sample's probe passes for a member that has never joined.
+// Case SS-52 in test/checks/cases.
+func TestOneLostReadingDoesNotOverruleThoseOfANewPod(t *testing.T) {
+	o := with(afterStep(with(converged(3), evict(2))), recreated(2, 0), timesOut(2))
+	o.Pods[2].Created, o.Pods[2].Started = o.Now, o.Now
+	for age := 0; age < 180; age += 5 {
+		o = afterStep(with(o, evict(1)))
+		if mayGo(o, 1) || mayGo(with(o, cutOffFromAll(snapshot.TimedOut), later(4*time.Second)), 1) {
+			t.Fatalf("etcd-2 has never answered, and etcd-1 may go after %d s", age)
+		}
+		o = with(o, later(5*time.Second))
 	}
 }
 

@@ -66,9 +66,13 @@ func withProblem(list []rollout.PodProblem, found rollout.PodProblem) []rollout.
 func withEviction(list []rollout.AllowedEviction, o Observed, index int) []rollout.AllowedEviction {
 	const nodeWidth = 100
 	pod := o.Pod(index)
-	isOfThisPod := func(e rollout.AllowedEviction) bool { return e.Index == index && e.At.After(pod.Created) }
-	return latest(rollout.IncidentsKept, append(slices.DeleteFunc(slices.Clone(list), isOfThisPod), rollout.AllowedEviction{
+	return latest(rollout.IncidentsKept, append(slices.DeleteFunc(slices.Clone(list), o.isEvictionOf(index)), rollout.AllowedEviction{
 		Index: index, Node: safetext.OneLine(pod.Node, nodeWidth), At: o.Now.Truncate(time.Second),
 		WaitedSeconds: o.Intent.WaitedSeconds, Blind: o.isBlind(), Restart: o.Intent.CanWait,
 	}))
+}
+
+// isEvictionOf matches the permissions for the present pod at this index, and not those for its predecessors.
+func (o Observed) isEvictionOf(index int) func(rollout.AllowedEviction) bool {
+	return func(e rollout.AllowedEviction) bool { return e.Index == index && e.At.After(o.Pod(index).Created) }
 }

@@ -155,7 +155,7 @@ func TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers(t *testing.T) {
 func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
 	o := with(outdated(3), ledBy(2), crashing(0), maySetRevision)
 	for range 5 {
-		o = afterStep(o, later(pastMoveCooldown), func(o *Observed) { o.Set.CurrentRevision = oldRev })
+		o = afterStep(o, later(6*time.Second), func(o *Observed) { o.Set.CurrentRevision = oldRev })
 	}
 	if d := Next(o); d.Reason != rollout.ReasonOtherPodBroken || !strings.Contains(d.Message, "has not lasted") {
 		t.Errorf("got %s", d)

@@ -52,7 +52,9 @@ func (v *view) answerEviction() Decision {
 	case pod.Missing():
 		return v.done(rollout.ReasonGone, "the pod to evict is gone")
 	case running != nil && running.Index != index && !evictionHasBegun(*running, v.o.Snapshot):
-		return v.refuse(rollout.ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
+		return v.postpone(rollout.ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
+	case v.rolloutGoesFirst():
+		return v.refuse(rollout.ReasonEvicting, index, "an earlier permission was not used, so the rollout goes first; look for another webhook that denies evictions")
 	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
 		return v.refuse(rollout.ReasonConfigInvalid, index, "the limits are unknown")
 	case v.wouldGetUnusedRevision() && (len(v.o.Outdated()) > 0 || blind): // it would take a step of a rollout to get another one
@@ -61,9 +63,9 @@ func (v *view) answerEviction() Decision {
 	case !v.o.Probed: // only the members show whether a step is over
 		return v.readFirst(Members)
 	case step.Is(rollout.StepMove):
-		return v.refuse(rollout.ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
+		return v.postpone(rollout.ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
 	case v.stepHoldsEviction(index):
-		return v.refuse(rollout.ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
+		return v.postpone(rollout.ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
 	case cannotAsk && v.o.Intent.CanWait:
 		return v.refuse(rollout.ReasonNoMemberAnswers, index, "only a drain goes on without a check of the members; "+v.whyBlind())
 	case blind && v.doubtBesideBlindness() != "" && !v.o.surelyHasNoVote(index):
@@ -75,6 +77,8 @@ func (v *view) answerEviction() Decision {
 	}
 	verdict := v.judgeEviction(index)
 	switch {
+	case !verdict.Allows() && v.mayPassSoon(verdict, index):
+		return v.postpone(v.gateReason(verdict), index, v.whyRefused(verdict))
 	case !verdict.Allows():
 		return v.refuse(v.gateReason(verdict), index, v.whyRefused(verdict))
 	case v.o.heldBack(index) && !v.o.isNoVoter(index): // by a pod that is not Ready, although its member serves
@@ -96,7 +100,8 @@ func (v *view) answerEviction() Decision {
 // whyRefused also names what may have hidden a setting or a script from the gates.
 func (v *view) whyRefused(verdict guard.Verdict) string {
 	why := inWords(verdict)
-	if v.o.Set.Replicas <= 2 && !v.o.Limits.AllowDowntime && len(verdict.Only(guard.QuorumRemains).Objections()) > 0 {
+	losesQuorum := len(verdict.Only(guard.QuorumRemains).Objections()) > 0
+	if losesQuorum && v.o.Set.Replicas <= 2 && !v.o.Limits.AllowDowntime && !v.o.withoutFunction {
 		why += "; to accept an interruption, set allowDowntime"
 	}
 	if v.o.hasUnusableSettings() {
@@ -109,7 +114,7 @@ func (v *view) whyRefused(verdict guard.Verdict) string {
 // drain, so for a drain, the gates judge the new pod like any other.
 func (v *view) stepHoldsEviction(index int) bool {
 	step := v.rec.Step
-	if !step.Replaces() {
+	if !step.Replaces() || v.o.runsNoMember(index) {
 		return false
 	}
 	switch pod := v.o.Pod(step.Index); {
@@ -166,18 +171,11 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 			return v.refuse(d.Reason, index, d.Message)
 		}
 	default:
-		if wait, justMoved := v.waitAfterMove(); justMoved {
-			return v.refuse(wait.Reason, index, wait.Message)
-		}
 		return v.allowEviction(index, verdict, "")
 	}
 	d.Verdict, d.Write.Record.Eviction = verdict, &rollout.Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
+	d.Eviction = Permits
 	return v.withSameStatus(d)
-}
-
-// refuse does not allow an eviction now. It takes no step, because the tool asks again.
-func (v *view) refuse(r rollout.Reason, index int, why string) Decision {
-	return Decision{Outcome: Blocked, Reason: r, Message: v.o.Set.PodName(index) + " cannot be evicted yet: " + why, Pod: index}
 }
 
 // wouldGetUnusedRevision says that Kubernetes would create the evicted pod from a template that no pod
@@ -199,6 +197,8 @@ func (v *view) allowEviction(index int, verdict guard.Verdict, remark string) De
 	d.Verdict, d.Unready = verdict, v.o.podsWhere(func(i int) bool { return i != index && !v.o.Pod(i).Usable() })
 	rememberMembers(&d.Write.Record, v.o.Snapshot)
 	d.Write.Record.Eviction = &rollout.Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
+	d.Eviction = Permits
+	notePermission(&d.Write.Record.Drains, v.o, index)
 	d.Write.Record.Evicted = withEviction(v.rec.Evicted, v.o, index)
 	return v.withSameStatus(d) // an eviction is no rollout, and tools wait for none
 }

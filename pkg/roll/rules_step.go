@@ -103,17 +103,7 @@ func moveLeaderFirst(v *view) (Decision, bool) {
 	if v.needsLeaderMove(v.next.pod) {
 		return v.moveLeader(v.next.pod), true
 	}
-	return v.waitAfterMove()
-}
-
-// waitAfterMove gives clients time to reconnect after a leader move, before the next interruption.
-func (v *view) waitAfterMove() (Decision, bool) {
-	cooldown := v.o.Limits.MoveCooldown()
-	left := cooldown - v.since(v.rec.MovedAt)
-	if v.rec.MovedAt.IsZero() || left <= 0 {
-		return Decision{}, false
-	}
-	return v.wait(rollout.ReasonMovingLeader, v.next.pod, v.waitingTime(left), fmt.Sprintf("waiting %s after moving the leader, so that clients can reconnect", cooldown)), true
+	return Decision{}, false
 }
 
 // gateReason finds the reason to report when gates fail. One fault can make many gates fail, so

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/server/apiclock"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 )
 
@@ -19,7 +20,8 @@ import (
 type apiClients struct {
 	dynamic      dynamic.Interface
 	metadata     metadata.Interface
-	reviews      metadata.Interface // for the pods that tools ask to evict
+	reviews      freshReader
+	permits      coordination.CoordinationV1Interface
 	coordination coordination.CoordinationV1Interface
 	leaseOwner   []metav1.OwnerReference // the ServiceAccount of this process; Kubernetes deletes the lease together with it
 }
@@ -35,12 +37,15 @@ func connect(options Options, metrics *Metrics) (apiClients, error) {
 	// Many nodes may be drained at once, and no review can wait for the rate limit of client-go.
 	unlimited := rest.CopyConfig(config)
 	unlimited.QPS = -1
+	unlimited.Wrap(apiclock.Wrap)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return syncRecorder{next, metrics.lastSync} })
-	var failures [4]error
+	var failures [6]error
 	c.dynamic, failures[0] = dynamic.NewForConfig(config)
 	c.metadata, failures[1] = metadata.NewForConfig(config)
 	c.coordination, failures[2] = coordination.NewForConfig(config)
-	c.reviews, failures[3] = metadata.NewForConfig(unlimited)
+	c.reviews.metadata, failures[3] = metadata.NewForConfig(unlimited)
+	c.reviews.dynamic, failures[4] = dynamic.NewForConfig(unlimited)
+	c.permits, failures[5] = coordination.NewForConfig(unlimited)
 	if err := errors.Join(failures[:]...); err != nil {
 		return apiClients{}, fmt.Errorf("prepare the API clients: %w", err)
 	}

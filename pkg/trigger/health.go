@@ -5,12 +5,14 @@ import (
 	"net/http"
 	"sync"
 	"time"
-
-	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 // Health says whether the trigger can do its work. The zero value is not ready.
 type Health struct {
+	// reviewsEvictions keeps the trigger ready while the function is silent. The API server calls the webhook only on Ready
+	// pods, and without one it evicts any member.
+	reviewsEvictions bool
+
 	mu          sync.Mutex
 	synced      bool      // the cache is filled
 	sinkProblem string    // why no event can be delivered; empty after a successful delivery
@@ -32,13 +34,18 @@ func (h *Health) SetSinkProblem(problem string) {
 	h.sinkProblem = problem
 }
 
-// notDelivered records that an event about a StatefulSet did not arrive. The trigger stays ready for OutageLimit,
-// because the API server calls the eviction webhook only on Ready pods.
+// readyDespiteSink is long enough for the function to move to another node.
+const readyDespiteSink = 2 * time.Minute
+
+// notDelivered records that an event about a StatefulSet did not arrive.
 func (h *Health) notDelivered(key, problem string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.reviewsEvictions {
+		return
+	}
 	if h.sinkProblem == "" {
-		h.readyUntil = time.Now().Add(webhook.OutageLimit)
+		h.readyUntil = time.Now().Add(readyDespiteSink)
 	}
 	h.sinkProblem, h.failedSet = problem, key
 }

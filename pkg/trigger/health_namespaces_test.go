@@ -8,11 +8,9 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
-// Only staging needs events, so no delivery for prod shows that the function works. Kubernetes asks only a ready
-// trigger about the evictions in prod.
+// Only staging needs events, so no delivery for prod shows that the function works.
 // Case SS-29 in test/checks/cases.
 func TestAFunctionThatFailsInOneNamespaceLeavesTheTriggerReady(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -29,7 +27,7 @@ func TestAFunctionThatFailsInOneNamespaceLeavesTheTriggerReady(t *testing.T) {
 				sim.addConverged("prod/etcd")
 				sim.addConverged("staging/etcd")
 				sim.changeByUser("staging/etcd", changeTemplate)
-				time.Sleep(3 * webhook.OutageLimit)
+				time.Sleep(6 * time.Minute)
 				if problem := sim.Health.WhyNotReady(); (problem == "") != c.ready {
 					t.Errorf("/readyz says %q", problem)
 				}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/rollout"
 	"github.com/etcdroll/etcdroll/internal/rollout/repeat"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -56,8 +54,9 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) rollout.Droppe
 		lost.Paused = lost.Paused && !manifestDecides
 		m.dropped = ifItMatters(lost)
 	}
-	if isGone && m.dropped != nil && m.atStake.Mismatch.Confirmed { // it may have been found after an earlier loss
-		m.dropped.Mismatch = m.atStake.Mismatch
+	if isGone && m.dropped != nil { // these may have been found after an earlier loss
+		m.dropped.Mismatch = cmp.Or(m.atStake.Mismatch, m.dropped.Mismatch)
+		m.dropped.Doubt = cmp.Or(m.atStake.Doubt, m.dropped.Doubt)
 	}
 	m.countLoss(set, o)
 	m.seq, m.knewALoss, m.atStake = o.Record.Seq, o.Record.Dropped.ID != "", nil
@@ -147,17 +146,4 @@ func (t *Trigger) beginsToWatch(key string) bool {
 	namespace, _, _ := strings.Cut(key, "/")
 	unserved := t.unserved()
 	return slices.Contains(unserved, namespace) || slices.Contains(unserved, metav1.NamespaceAll)
-}
-
-func payloadOf(d rollout.Dropped) events.Dropped {
-	var mismatch []byte
-	if d.Mismatch.Confirmed {
-		// Only a time beyond the year 9999 could fail, and this one was read from JSON.
-		mismatch, _ = json.Marshal(d.Mismatch)
-	}
-	return events.Dropped{
-		ID: d.ID, UID: d.UID, Unknown: d.Unknown, Paused: d.Paused, OwesHook: d.OwesHook,
-		Halt: string(d.Halt), Refusal: string(d.Refusal), Target: d.Target, Base: d.Base,
-		Finding: d.Finding, FailedJob: d.FailedJob, Times: d.Times, Mismatch: string(mismatch),
-	}
 }

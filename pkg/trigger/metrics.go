@@ -41,7 +41,7 @@ func NewMetrics() *Metrics {
 		eventsSent:     counter("etcdroll_events_sent_total", "Events posted to the sink, by type and result: accepted, refused or failed.", "type", "result"),
 		eventsReceived: counter("etcdroll_events_received_total", "Events in the function's answers, by type.", "type"),
 		deadLetters:    counter("etcdroll_dead_letters_total", "Events that a broker could not deliver, by type.", "type"),
-		evictions:      counter("etcdroll_evictions_total", "Requests to evict a pod of a managed StatefulSet, by result: allowed, refused, or unreviewed if the function did not answer.", "result"),
+		evictions:      counter("etcdroll_evictions_total", "Requests to evict a pod of a managed StatefulSet, by result: allowed, refused, unreviewed if the trigger allowed it without the function, or late if the API server did not wait for the answer.", "result"),
 		deliveryTime: factory.NewHistogram(prometheus.HistogramOpts{
 			Name: "etcdroll_delivery_seconds", Help: "Histogram of the time from posting an event to the answer.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
@@ -57,6 +57,7 @@ func NewMetrics() *Metrics {
 		}),
 	}
 	m.evictions.WithLabelValues(webhook.Unreviewed) // starts at 0, so that an alert notices the first one
+	m.evictions.WithLabelValues(webhook.Late)
 	return m
 }
 

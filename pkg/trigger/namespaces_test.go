@@ -162,7 +162,7 @@ func TestATriggerStartsWithoutADeletedNamespaceAndGuardsTheOthers(t *testing.T) 
 		defer w.mu.Unlock()
 		return strings.Contains(w.log.String(), "namespace=staging")
 	})
-	eviction := evictionOf("etcd-0")
+	eviction := restartOf("etcd-0")
 	eviction.DryRun = new(true)
 	if got := postReview(t, w.options.ListenEvictions, eviction); !slices.Contains(got.Warnings, keys.EvictionReviewed) {
 		t.Errorf("the eviction was not reviewed: %+v", got)

@@ -73,7 +73,7 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 	f.DurationVar(&o.SyncTimeout, "sync-timeout", 30*time.Second, "exit if the caches of a namespace are not filled by then; if a proxy in front of the API server delays watches, try KUBE_FEATURE_WatchListClient=false")
 	f.BoolVar(&o.LeaderElect, "leader-elect", true, "send events only while holding a Lease, so that several replicas can run")
 	f.StringVar(&o.LeaseNamespace, "lease-namespace", "", "`namespace` of the Lease (default: the pod's own)")
-	f.StringVar(&o.LeaseName, "lease-name", "etcdroll-trigger", "`name` of the Lease")
+	f.StringVar(&o.LeaseName, "lease-name", "etcdroll-trigger", "`name` of the Lease; the webhook has a second one, whose name ends with -evictions")
 	f.TextVar(&o.LogLevel, "log-level", slog.LevelInfo, "lowest `level` that is logged: debug, info, warn or error")
 }
 

@@ -54,8 +54,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 }
 
 // failedInTheFunction says that the event has arrived, so the fault may be that of one StatefulSet, such as a missing
-// Role in its namespace. An unready trigger would review no eviction in the other namespaces either. The function gives
-// each of its 503s a Retry-After, unlike an ingress that has no function behind it.
+// Role in its namespace. The function gives each of its 503s a Retry-After, unlike an ingress that has no function behind it.
 func failedInTheFunction(response events.Response) bool {
 	return response.Status == http.StatusServiceUnavailable && response.RetryAfter > 0
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/keys"
 	"github.com/etcdroll/etcdroll/internal/server"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/trigger/webhook"
 )
 
 const (
@@ -41,7 +40,7 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	health, metrics := &Health{}, NewMetrics()
+	health, metrics := &Health{reviewsEvictions: options.ListenEvictions != ""}, NewMetrics()
 	stopServer, err := listen(options.Listen, health, metrics, log)
 	if err != nil {
 		return err
@@ -68,13 +67,14 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	defer t.queue.ShutDown()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	if options.ListenEvictions != "" {
+		t.review(clients.reviews, newPermits(options, clients))
+	}
 	if err := store.Sync(ctx, options.SyncTimeout, t.Changed); err != nil {
 		return nilIfStopped(ctx, err)
 	}
-	if options.ListenEvictions != "" {
-		reviewer := t.reviewer()
-		reviewer.ReadPod = clients.readPod
-		stopReviewing, err := reviewer.Serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
+	if t.reviewer != nil {
+		stopReviewing, err := t.reviewer.Serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
 		if err != nil {
 			return err
 		}
@@ -109,11 +109,6 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 	}
 	metrics.Registry.MustRegister(t)
 	return t
-}
-
-// reviewer returns the webhook for evictions, which shares the trigger's cache and sink.
-func (t *Trigger) reviewer() *webhook.Reviewer {
-	return &webhook.Reviewer{Store: t.Store, Sink: t.Sink, Metrics: t.Metrics, Log: t.Log, Outage: &t.outage}
 }
 
 // sendEvents sends events until ctx ends. With leader election, it sends them only while it holds the lease.

@@ -60,7 +60,7 @@ type Trigger struct {
 	// Unauthenticated says that roll-fn accepts events from anybody.
 	Unauthenticated bool
 
-	outage webhook.Outage // of roll-fn
+	reviewer *webhook.Reviewer // nil without the webhook
 
 	queue *leaderQueue
 	delay workqueue.TypedRateLimiter[string]
@@ -97,8 +97,8 @@ func (s *setState) needsEvent(d roll.Decision) bool {
 // Changed must be called after each change of a StatefulSet or its pods. If there is something to do, an event follows.
 // If roll-fn itself made the change, the trigger first waits for its response, which contains the next event.
 func (t *Trigger) Changed(key string, byRollFn bool) {
-	if byRollFn {
-		t.outage.End()
+	if byRollFn && t.reviewer != nil {
+		t.reviewer.FunctionHasWritten(key)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -206,6 +206,10 @@ func (t *Trigger) sendIfDue(ctx context.Context, key string) {
 		t.reportIfLabelLost(ctx, key)
 		return
 	}
+	if t.waitsForEviction(ctx, key, observed) {
+		t.sendLater(key)
+		return
+	}
 	begin := time.Now()
 	const wantReply = true
 	response, err := t.Sink.Send(ctx, *e, wantReply)
@@ -253,7 +257,7 @@ func (t *Trigger) takeDueEvent(key string) (*event.Event, roll.Observed) {
 		e = new(newEvent(targetOf(observed), events.Diverged{
 			UID: observed.Set.UID, Generation: observed.Set.Generation, TargetRevision: observed.Set.UpdateRevision,
 			Reason: decision.Rule, Seq: observed.Record.Seq, Hold: events.Hold(hold),
-			Dropped: payloadOf(observed.Intent.Dropped),
+			Dropped: observed.Intent.Dropped,
 		}, now))
 		state.pace.setExpiry(e, observed, decision)
 	}

@@ -45,11 +45,7 @@ func (b *bench) measureCommands(ctx context.Context) error {
 	if err := b.prepare(ctx); err != nil {
 		return err
 	}
-	c, err := upgrade.Create(ctx, upgrade.Options{
-		Client: b.Client, DNSCache: dnscache.Current(), Namespace: namespace, Name: timedSet,
-		Method: installed, Version: etcdVersion, Megabytes: 1,
-		Modify: etcdset.Template(etcdset.WithFlag(fmt.Sprint("--listen-client-urls=http://0.0.0.0:", etcdset.ClientPort))), // for port-forwards
-	})
+	c, err := b.createTimedSet(ctx)
 	if err != nil {
 		return err
 	}
@@ -69,6 +65,14 @@ func (b *bench) measureCommands(ctx context.Context) error {
 		}
 	}
 	return made.publish(b.docs)
+}
+
+func (b *bench) createTimedSet(ctx context.Context) (*upgrade.Cluster, error) {
+	return upgrade.Create(ctx, upgrade.Options{
+		Client: b.Client, DNSCache: dnscache.Current(), Namespace: namespace, Name: timedSet,
+		Method: installed, Version: etcdVersion, Megabytes: 1,
+		Modify: etcdset.Template(etcdset.WithFlag(fmt.Sprint("--listen-client-urls=http://0.0.0.0:", etcdset.ClientPort))), // for port-forwards
+	})
 }
 
 func (b *bench) beginPausedRollout(ctx context.Context, c *upgrade.Cluster) error {
@@ -117,6 +121,11 @@ func (b *bench) addFleet(ctx context.Context, _ *upgrade.Cluster) error {
 	if err := b.installChart(ctx, "--reset-values"); err != nil {
 		return err
 	}
+	return b.fillFleet(ctx)
+}
+
+// fillFleet freezes the controllers, and adds the StatefulSets that exist only in the API server.
+func (b *bench) fillFleet(ctx context.Context) error {
 	others, err := fleet.Beside(ctx, b.Cluster, namespace)
 	if err != nil {
 		return err

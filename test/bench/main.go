@@ -21,6 +21,7 @@ type options struct {
 	resume          bool
 	onlyVerdicts    bool
 	onlyCommands    bool
+	onlyEvictions   bool
 	writesPerSecond int
 	docs            string
 }
@@ -31,7 +32,8 @@ func main() {
 	flag.BoolVar(&o.resume, "continue", false, "make only the runs that an interrupted benchmark has not made")
 	flag.IntVar(&o.writesPerSecond, "rate", 20, "writes per second of each client, unless its row has a rate of its own")
 	flag.BoolVar(&o.onlyVerdicts, "verdicts", false, "measure only the time from a mistake to the failed wait, and keep all other runs")
-	flag.BoolVar(&o.onlyCommands, "commands", false, "time only the commands, an eviction and a resume, and keep all other runs")
+	flag.BoolVar(&o.onlyCommands, "commands", false, "measure only the commands, an eviction, a resume and what -evictions does, and keep all other runs")
+	flag.BoolVar(&o.onlyEvictions, "evictions", false, "measure only 600 evictions at one instant, and keep all other runs")
 	flag.Parse()
 	if flag.NArg() > 0 { // a flag without its dash must not start a new benchmark, which replaces the saved runs
 		fmt.Fprintf(os.Stderr, "unexpected argument %q; -help lists the flags\n", flag.Arg(0))
@@ -59,6 +61,9 @@ func (o options) execute() error {
 	o.docs = filepath.Join(root, "docs")
 	if o.onlyVerdicts {
 		return o.executeVerdicts()
+	}
+	if o.onlyEvictions { // before -commands, which passes both flags on to the cluster of the evictions
+		return o.executeEvictions()
 	}
 	if o.onlyCommands {
 		return o.executeCommands()
@@ -125,7 +130,21 @@ func (o options) executeCommands() error {
 		return err
 	}
 	fmt.Print("\n", made.table())
-	return made.missedTargets()
+	return errors.Join(made.missedTargets(), o.executeEvictions())
+}
+
+// executeEvictions cannot share the cluster of the commands. Each evicts a member that the frozen controllers do not
+// replace, and the other needs all three.
+func (o options) executeEvictions() error {
+	if cluster.Exists() {
+		cluster.RunProgram(func(ctx context.Context, c *cluster.Cluster) error {
+			return (&bench{options: o, Cluster: c}).measureEvictions(ctx)
+		})
+	}
+	if cluster.RunInNew(os.Stderr, dnscache.CoreDNS, []string{"-evictions"}, "helm") != 0 {
+		return errors.New("the evictions have missed a target, or were not measured; to repeat only them: go run ./test/bench -evictions")
+	}
+	return nil
 }
 
 // openRows returns the rows of this cache time that need more runs.

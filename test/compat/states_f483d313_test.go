@@ -12,10 +12,7 @@ import (
 // StatefulSet, so a conclusion can differ from the reason in the name of its file.
 func TestTheStatesOfF483d313AreReadWhole(t *testing.T) {
 	checkStates(t, "f483d313", map[string]meaning{
-		"blocked-gatesfailed-3": {
-			phase: "Blocked",
-			next:  decision{roll.Waiting, "MovingLeader"}, late: decision{roll.Stepped, "Replacing"},
-		},
+		"blocked-gatesfailed-3":      always("Blocked", "", roll.Stepped, "Replacing"),
 		"blocked-gatesfailed-8":      always("Blocked", "", roll.Blocked, "GatesFailed"),
 		"blocked-membersdisagree-13": always("Blocked", "", roll.Blocked, "GatesFailed"),
 		"blocked-memberunreachable-29": {

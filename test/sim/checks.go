@@ -91,6 +91,11 @@ func (w *world) checkUnlock(f *rollFn, wasUnlocked bool) {
 // When etcdroll asked the members, this one was not the leader, and all others were healthy. etcdroll
 // cannot notice later changes, so they are only counted.
 func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
+	if f.evictsNoMember(pod) {
+		w.countSituation(neverStartedEvicted)
+		w.drains[pod].ofNoVoter = true
+		return
+	}
 	if f.evictsBlindly() {
 		w.checkOthersWereReady(f, pod)
 		return
@@ -133,10 +138,11 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	}
 }
 
-// These situations are so rare that a test has seeds for them.
+// These situations are so rare that a test has walks of its own for them.
 const (
 	evictedBesideUnready  = "a pod was evicted beside a member that serves in an unready pod"
 	unreadyEvictedBlindly = "an unready pod was evicted although no member had answered"
+	neverStartedEvicted   = "a pod was evicted in which etcd had never started"
 )
 
 // sawServeUnready says that a drain has found a healthy member in a pod that is unready for a lasting cause: the alarm
@@ -160,6 +166,13 @@ func (w *world) movesAwayFrom(uid int) (moves int) {
 		}
 	}
 	return moves
+}
+
+// evictsNoMember says that the function allows the eviction of a pod that was Pending, and from which it has got no answer.
+// That takes nothing from the others, whatever their state.
+func (f *rollFn) evictsNoMember(pod int) bool {
+	askedInVain := f.observed.Probed && !f.observed.Member(pod).Reached
+	return f.intent.Kind == roll.Evict && f.pods[pod].neverStarted() && askedInVain
 }
 
 // evictsBlindly says that the function allows an eviction, although a pod is Ready and every answer was lost.

@@ -31,8 +31,9 @@
 //   - scheduler.go lets new pods wait for a node.
 //
 // After the last fault, the window opens, the other StatefulSets finish, sidecars recover, pods get their nodes, and a
-// person gives each approval that the status asks for. Scaling, restores and the replacement of a node pool are left to
-// package story. Neither simulation has claims, or members that are busy with a defragmentation or a snapshot.
+// person gives each approval that the status asks for. Scaling, restores, the replacement of a node pool, and a trigger that
+// judges an eviction without the function are left to package story. Neither simulation has claims, or members that are
+// busy with a defragmentation or a snapshot.
 //
 // # The checks
 //
@@ -41,7 +42,8 @@
 //
 //   - I1 and I2 count what the members answered when etcdroll asked them. If etcdroll notices
 //     that a pod that Kubernetes can replace has become the leader, it must lock at once. A drain may take the leader
-//     after two attempts to move it. If no member has answered, the other pods need only be Ready.
+//     after two attempts to move it. If no member has answered, the other pods need only be Ready. A pod in which
+//     etcd has never started may be evicted whatever the others do.
 //   - I3 also forbids a lock while the pod is being replaced.
 //   - I4 has no check of its own: all walks run with lost and repeated events.
 //   - I5 limits the ticks, writes and events after the last fault. If the rollout has stopped, the

@@ -9,7 +9,7 @@ import (
 
 // A request to evict a pod waits up to reviewLength ticks for the answer of etcdroll's webhook. If
 // etcdroll does not allow the eviction in this time, the tool waits for retryPause ticks and asks
-// again.
+// again. A refusal for a fault ends the request at once.
 const (
 	reviewLength = 12
 	retryPause   = 8
@@ -50,6 +50,18 @@ func (w *world) drainTurn() {
 		p := &w.pods[i]
 		if w.draining(i) && p.exists && !p.terminating && p.uid == w.drains[i].podUID {
 			w.tryEviction(i, &w.drains[i])
+		}
+	}
+}
+
+// endRefusedRequest is for the function's response to the webhook. It counts whether or not the function has written.
+func (w *world) endRefusedRequest(f *rollFn) {
+	if f.intent.Kind != roll.Evict || f.decision.Eviction != roll.Refuses {
+		return
+	}
+	for i := range w.replicas {
+		if d := &w.drains[i]; strconv.Itoa(d.request) == f.intent.Request {
+			d.began = min(d.began, w.tick-reviewLength)
 		}
 	}
 }

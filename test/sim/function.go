@@ -235,6 +235,7 @@ func (w *world) podReplacedSinceRead(f *rollFn, i int) bool {
 func (w *world) sendNextEvent(f *rollFn) {
 	d := f.decision
 	f.phase = idle
+	w.endRefusedRequest(f)
 	if f.intent.Kind == roll.Hint {
 		return // the next event could start a rollout
 	}

@@ -101,6 +101,9 @@ func (p *pod) usable() bool {
 	return p.exists && !p.terminating && (p.ready || p.alarmed || p.onlySidecarFails && p.running)
 }
 
+// neverStarted says that the pod is Pending. A container that crashes or restarts counts as running.
+func (p *pod) neverStarted() bool { return p.exists && !p.running && !p.failed }
+
 // cause says why a member is down.
 type cause uint8
 

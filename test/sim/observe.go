@@ -132,6 +132,7 @@ func (w *world) observedPod(p *pod) snapshot.Pod {
 		Exists: true, Owned: true, UID: uidName(p.uid), Revision: revisionName(p.revision),
 		Terminating: p.terminating, Ready: p.running && p.ready && !p.failed,
 		ReadyChanged: timestamp(p.readyChange), Created: timestamp(p.created), Trouble: p.trouble,
+		NeverStarted: p.neverStarted(),
 	}
 	if p.running {
 		g.Started, g.SidecarFails = timestamp(p.started), p.onlySidecarFails

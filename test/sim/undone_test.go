@@ -105,9 +105,7 @@ func TestAWriteThatIsUndoneIsRepeatedAFewTimesAndThenReported(t *testing.T) {
 		},
 		"a leader move": {
 			func(f *fight) { f.elect(2) },
-			func(f *fight) bool {
-				return f.leader != 2 && f.tick%8 == 0 && f.transfer(f.leader, 2)
-			}, "leadership", rollout.PhaseHalted,
+			func(f *fight) bool { return f.transfer(f.leader, 2) }, "leadership", rollout.PhaseHalted,
 		},
 		"a Job": {
 			func(f *fight) { f.beforeHook = true },

@@ -40,9 +40,20 @@ func TestRandomWalks(t *testing.T) {
 }
 
 // These walks are beyond those of a short run, and reach evictions that are rare: beside a member that starts or returns
-// after its pod was read, of an unready pod by a blind function, and of a pod with a failing sidecar whose answer is lost.
+// after its pod was read, and of a pod with a failing sidecar whose answer is lost. A blind function needs all answers to be
+// lost at once, so further walks lose half of them, and have more drains and more pods that go down.
 func TestRareEvictionsKeepTheInvariants(t *testing.T) {
-	reached := map[string]int{}
+	oftenBlind := realProduct()
+	oftenBlind.changeProfile = func(p *profile) {
+		if !p.noFaults {
+			p.rates[loseMemberAnswer], p.rates[drainNode], p.rates[containerRestart], p.rates[evictPod] = 0.5, 0.1, 0.01, 0.01
+		}
+	}
+	seen, failures := batch{firstSeed: 1, walks: 80, maxFailures: 5}.run(oftenBlind)
+	for _, f := range failures {
+		t.Errorf("with many lost answers, seed %d violates %s at tick %d: %s", f.seed, f.violation.invariant, f.violation.tick, f.violation.text)
+	}
+	reached := seen.situations
 	for _, seed := range []uint64{4822, 5272, 7014, 9006, 11105, 11299, 11812, 15900, 18936, 19587} {
 		r := walk(seed, realProduct(), false)
 		if r.violation != nil {
@@ -50,7 +61,7 @@ func TestRareEvictionsKeepTheInvariants(t *testing.T) {
 		}
 		maps.Copy(reached, r.coverage.situations)
 	}
-	for _, situation := range []string{evictedBesideUnready, unreadyEvictedBlindly} {
+	for _, situation := range []string{evictedBesideUnready, unreadyEvictedBlindly, neverStartedEvicted} {
 		if reached[situation] == 0 {
 			t.Errorf("these seeds no longer reach this, so find others: %s", situation)
 		}

@@ -14,7 +14,7 @@ webhooks:
   admissionReviewVersions: [v1]
   sideEffects: NoneOnDryRun
   failurePolicy: Ignore # without a trigger, only the PodDisruptionBudget protects the members
-  timeoutSeconds: 10 # the trigger answers within nine seconds
+  timeoutSeconds: 9 # below the 10 s that some tools allow for a whole request; the trigger answers before
 ---
 apiVersion: v1
 kind: Service

@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/etcdroll/etcdroll/internal/keys"
+	"github.com/etcdroll/etcdroll/internal/server/apiclock"
 	"github.com/etcdroll/etcdroll/internal/stored/patch"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
@@ -46,7 +47,7 @@ func New(config *rest.Config) (*Client, error) {
 	config.WarningHandler = rest.NoWarnings{}
 	config.UserAgent = "etcdroll-roll-fn"
 	config.AcceptContentTypes = runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON // Protobuf halves the work of both sides
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return dateReader{next} })
+	config.Wrap(apiclock.Wrap)
 	connection, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("API server client: %w", err)
@@ -92,7 +93,7 @@ func clientFor(config *rest.Config, version schema.GroupVersion, connection *htt
 // the machines may differ.
 func (c *Client) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
 	var date time.Time
-	set, err := get[appsv1.StatefulSet](withDate(ctx, &date), c.apps, "statefulsets", namespace, name)
+	set, err := get[appsv1.StatefulSet](apiclock.WithDate(ctx, &date), c.apps, "statefulsets", namespace, name)
 	return set, date, err
 }
 

@@ -4,15 +4,15 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"time"
 
+	"golang.org/x/net/netutil"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/util/retry"
-
-	"github.com/etcdroll/etcdroll/internal/server"
 )
 
 const (
@@ -22,6 +22,8 @@ const (
 	// endpointDelay is how long the webhook goes on at shutdown. Until the API server knows that this pod is ending, a
 	// closed port would let evictions pass without a review.
 	endpointDelay = 5 * time.Second
+	// maxConnections limits the memory for requests that have not arrived whole. A further connection waits until it is accepted.
+	maxConnections = 2 * maxOpen
 )
 
 // Serve serves the webhook, and registers it for the evictions in the namespaces. home is the namespace of the trigger.
@@ -36,11 +38,9 @@ func (v *Reviewer) Serve(ctx context.Context, address, home string, namespaces [
 		return nil, fmt.Errorf("make a certificate: %w", err)
 	}
 	v.home = home
-	s := server.New(v, Wait, v.Log)
-	s.Protocols = new(http.Protocols)
-	s.Protocols.SetHTTP1(true) // and not HTTP/2, because package server expects one request at a time on each connection
+	s := v.server()
 	s.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
-	go func() { _ = s.ServeTLS(listener, "", "") }()
+	go func() { _ = s.ServeTLS(limited(listener), "", "") }()
 	p := publisher{client: client, name: "etcdroll-evictions-" + home, certificate: certificate, namespaces: namespaces, log: v.Log}
 	publish := func(ctx context.Context) {
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { // another trigger may start at the same time
@@ -53,10 +53,29 @@ func (v *Reviewer) Serve(ctx context.Context, address, home string, namespaces [
 	publish(ctx)                                            // before this pod is Ready and receives requests
 	go wait.UntilWithContext(ctx, publish, publishInterval) // in case another tool removes the certificate
 	return func() {
-		time.Sleep(endpointDelay)      // until the API server sends its requests to another pod
-		const answerTime = time.Second // for a review that has just begun and lasts for Wait
-		ctx, cancel := context.WithTimeout(context.Background(), Wait+answerTime)
+		time.Sleep(endpointDelay) // until the API server sends its requests to another pod
+		ctx, cancel := context.WithTimeout(context.Background(), longestLimit)
 		defer cancel()
 		_ = s.Shutdown(ctx)
 	}, nil
 }
+
+// server closes no connection to make room, unlike that of package server, because Kubernetes would evict its pod. It only
+// gives up on a request for which no API server waits any more.
+func (v *Reviewer) server() *http.Server {
+	s := &http.Server{
+		Handler:        v,
+		Protocols:      new(http.Protocols),
+		MaxHeaderBytes: 4 << 10,
+		ReadTimeout:    2 * longestLimit,
+		WriteTimeout:   2 * longestLimit,
+
+		ReadHeaderTimeout: longestLimit,
+		IdleTimeout:       2 * time.Minute, // longer than the API server's, which so never sends on a connection that is closing
+		ErrorLog:          slog.NewLogLogger(v.Log.Handler(), slog.LevelDebug),
+	}
+	s.Protocols.SetHTTP1(true) // with HTTP/2, maxConnections would not limit the requests
+	return s
+}
+
+func limited(l net.Listener) net.Listener { return netutil.LimitListener(l, maxConnections) }

@@ -19,7 +19,7 @@ import (
 // The cache may be late, so only the API server can show that a pod is gone or terminating. Otherwise a successor that
 // serves could be evicted without a review, or a tool could take its eviction for done and remove the node.
 
-// readTimeout limits one read of a pod. The last one follows Wait, and must end before the timeout of the webhook.
+// readTimeout limits one read of a pod.
 const readTimeout = time.Second
 
 // subject is the pod that a request is about.
@@ -30,14 +30,20 @@ type subject struct {
 	// first, and "" until then.
 	uid      string
 	namesUID bool
+	// unready is how many pods of the StatefulSet are not Ready, by its status.
+	unready int
 }
+
+func (s subject) key() string { return s.set.Namespace + "/" + s.set.Name }
+
+func (s subject) cannotGo(why string) string { return s.name() + " cannot be evicted yet: " + why }
 
 func (s subject) name() string { return s.set.PodName(s.index) }
 
 // findSubject returns nil if the name is not that of a pod of a StatefulSet that etcdroll manages.
 func (v *Reviewer) findSubject(namespace, name string, options *metav1.DeleteOptions) (*subject, roll.Observed) {
-	set := name[:max(0, strings.LastIndex(name, "-"))] // the pod etcd-2 belongs to the StatefulSet etcd
-	_, observed, found := v.Store.Observe(namespace+"/"+set, time.Now())
+	setName := name[:max(0, strings.LastIndex(name, "-"))] // the pod etcd-2 belongs to the StatefulSet etcd
+	set, observed, found := v.Store.Observe(namespace+"/"+setName, time.Now())
 	if !found || observed.Set.Deleting {
 		return nil, observed
 	}
@@ -45,7 +51,7 @@ func (v *Reviewer) findSubject(namespace, name string, options *metav1.DeleteOpt
 		if observed.Set.PodName(i) != name {
 			continue
 		}
-		s := &subject{set: observed.Set, index: i}
+		s := &subject{set: observed.Set, index: i, unready: observed.Set.Replicas - int(set.Status.ReadyReplicas)}
 		if options != nil && options.Preconditions != nil && options.Preconditions.UID != nil {
 			s.uid, s.namesUID = string(*options.Preconditions.UID), true
 		}
@@ -70,30 +76,27 @@ func (v *Reviewer) answerWithoutReview(ctx context.Context, s *subject) *admissi
 	case !pod.Exists:
 		return v.deny(http.StatusNotFound, metav1.StatusReasonNotFound, "pod "+s.name()+" is gone")
 	case !pod.Owned:
-		return &admissionv1.AdmissionResponse{Allowed: true}
+		return allow()
 	case isAnother && s.namesUID:
 		return v.deny(http.StatusConflict, metav1.StatusReasonConflict,
 			fmt.Sprintf("the pod with UID %q is gone; %s has UID %q", s.uid, s.name(), pod.UID))
 	case isAnother:
 		return v.deny(http.StatusNotFound, metav1.StatusReasonNotFound, "pod "+s.name()+" is gone; a new pod has its name")
 	case pod.Terminating:
-		return &admissionv1.AdmissionResponse{Allowed: true}
+		return allow()
 	}
 	s.uid = pod.UID
 	return nil
 }
 
 func (v *Reviewer) readPod(ctx context.Context, s subject) (snapshot.Pod, error) {
-	if v.ReadPod == nil {
-		return v.cachedPod(s), nil
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	return v.ReadPod(ctx, s.set, s.name())
+	return v.API.ReadPod(ctx, s.set, s.name())
 }
 
 func (v *Reviewer) cachedPod(s subject) snapshot.Pod {
-	_, observed, _ := v.Store.Observe(s.set.Namespace+"/"+s.set.Name, time.Now())
+	_, observed, _ := v.Store.Observe(s.key(), time.Now())
 	return observed.Pod(s.index)
 }
 
@@ -107,10 +110,8 @@ func (v *Reviewer) leaves(ctx context.Context, s subject, uid string) bool {
 			return true
 		}
 		wasCached = isCached
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, cachePoll) {
 			return false
-		case <-time.After(cachePoll):
 		}
 	}
 }

@@ -20,7 +20,7 @@ var layers = [][]string{
 		"internal/keys", "internal/lookup", "internal/oldnames", "internal/safetext", "internal/advice/runbook",
 		"internal/release", "internal/release/etcdflags", "internal/snapshot/quorum", "internal/rollout/repeat",
 		"internal/settings/window", "internal/template/certificates", "internal/template/script",
-		"internal/server", "internal/server/commandline",
+		"internal/server", "internal/server/apiclock", "internal/server/commandline",
 	},
 	{"internal/snapshot", "internal/deletion", "internal/stored/ownership"},
 	{"internal/rollout", "internal/advice", "internal/template/podspec", "internal/fixture"},

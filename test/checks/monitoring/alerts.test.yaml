@@ -213,7 +213,7 @@ tests:
     - exp_labels: {severity: warning}
       exp_annotations:
         summary: A pod was evicted without a review by etcdroll
-        description: The API server did not reach the trigger, or the trigger did not reach the function. Only the PodDisruptionBudget protects the members of etcd.
+        description: The API server got no answer from the trigger, so only a PodDisruptionBudget applied. Or the trigger got none from the function, and checked only the pods.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollevictionnotreviewed
   - eval_time: 45m
     alertname: EtcdrollEvictionNotReviewed

@@ -48,7 +48,7 @@ type Broker struct {
 
 // ServeHTTP accepts an event.
 func (b *Broker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	e, err := events.Decode(r.Header, r.Body, events.MaxData)
+	e, err := events.Decode(r.Header, r.Body, events.MaxRequestData)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -137,6 +137,7 @@ func (w *world) scale(replicas int) {
 			w.fates[i].revision = 0
 		}
 	}
+	w.scaledFrom = w.replicas
 	w.replicas, w.scaledAt, w.wokeWith = replicas, w.now, w.update
 	w.specChanged()
 }

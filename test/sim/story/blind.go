@@ -1,6 +1,7 @@
 package story
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/etcdroll/etcdroll/internal/rollout"
@@ -58,19 +59,48 @@ func (w *world) blind() bool { return w.during(w.blindness) }
 type shown struct {
 	uid   int  // 0 if the member was healthy
 	plain bool // others answered, and the pod had been Ready since before the health timeout
+
+	// onlySilence says that no answer of the member has shown a fault. Then any answer ends the doubt.
+	onlySilence bool
 }
 
-func (w *world) noteReading(i int, isHealthy bool) {
-	p, othersAnswer := &w.slots[i], false
-	for j := range w.replicas {
-		othersAnswer = othersAnswer || w.listens(j) && j != i
-	}
-	if isHealthy {
-		w.shown[i] = shown{}
+// reply is what one reading gets from a member.
+type reply uint8
+
+const (
+	noReply reply = iota
+	rejection
+	sickReply
+	healthyReply
+)
+
+// noteReading takes the reply of each member. The function remembers only what it can write.
+func (w *world) noteReading(replies []reply) {
+	if w.during(w.noWrites) {
 		return
 	}
-	isPlain := !w.votes(i) && othersAnswer && p.ready && w.now-max(p.starts, p.readyChanged) >= minute
-	w.shown[i] = shown{p.uid, isPlain || w.wasShown(i).plain}
+	answering := 0
+	for _, r := range replies {
+		answering += pick(r != noReply, 1, 0)
+	}
+	// A member could not serve if a silent majority were down.
+	silenceIsOurs := answering == 0 || answering <= w.replicas/2 && slices.Contains(replies, healthyReply)
+	for i, r := range replies {
+		p, before := &w.slots[i], w.wasShown(i)
+		if before.onlySilence && r != noReply {
+			before = shown{}
+		}
+		switch {
+		case r == healthyReply:
+			w.shown[i] = shown{}
+		case r == rejection, r == noReply && silenceIsOurs:
+			w.shown[i] = before
+		default:
+			othersAnswer := r == noReply || answering > 1
+			isPlain := !w.votes(i) && othersAnswer && p.ready && w.now-max(p.starts, p.readyChanged) >= minute
+			w.shown[i] = shown{p.uid, isPlain || before.plain, r == noReply && (before == shown{} || before.onlySilence)}
+		}
+	}
 }
 
 // wasShown is the zero value once the pod is gone.
@@ -87,14 +117,14 @@ func (w *world) askInVain(o *roll.Observed) {
 		return
 	}
 	allReject := w.barred == byCredentials
+	var replies [maxPods]reply
 	for i := range o.Members {
 		rejects := w.barred == byCredentials && w.listens(i)
 		o.Members[i].Problem = pick(rejects, snapshot.Unauthenticated, snapshot.TimedOut)
-		if w.barred == byCredentials && !rejects {
-			w.noteReading(i, false)
-		}
+		replies[i] = pick(rejects, rejection, noReply)
 		allReject = allReject && (rejects || !w.hasNode(i))
 	}
+	w.noteReading(replies[:w.replicas])
 	if allReject {
 		o.ConfigProblem = &rollout.ConfigProblem{Reason: rollout.ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
 	}

@@ -5,8 +5,9 @@
 //
 // # The properties
 //
-// README.md words the properties P1 to P14. The files oracle*.go and ending.go judge them, and [Exceptions] lists where
-// they cannot hold. drains_test.go tries P7, and pool_test.go tells the stories of P10 in the node pool of pool.go.
+// README.md words the properties P1 to P15. The files oracle*.go and ending.go judge them, and [Exceptions] lists where
+// they cannot hold. drains_test.go tries P7, walk_drains.go judges P15, and pool_test.go tells the stories of P10 in the
+// node pool of pool.go.
 //
 // # Which stories are told
 //
@@ -14,7 +15,7 @@
 // tells every pair of the main actions, every three of the core actions, and every action, with each duration, after each
 // kind of template. Such a story ends early when it reaches a state that another has been in (key.go), so its counts of
 // failures are lower bounds. Walks are long random stories of all actions. Most of them end with their faults healed. Those
-// of walk_drains.go each have a drain, and keep the real pace.
+// of walk_drains.go each have a drain, and keep the real pace. Only they have the outages of the function in outage.go.
 //
 // # How to run it
 //

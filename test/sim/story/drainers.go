@@ -36,9 +36,6 @@ var (
 	briefDrain = &drainer{name: "drain", pause: 6, longestPause: 96, limit: 3*minute + 10}
 )
 
-// webhookWaits is how long the webhook holds a request before it refuses. Meanwhile, it asks the function each second.
-const webhookWaits seconds = 8
-
 // drain is the work of a drainer on one pod. The zero value is none.
 type drain struct {
 	by  *drainer
@@ -46,7 +43,7 @@ type drain struct {
 
 	next, deadline seconds
 	pause          seconds // after the next refusal
-	requestEnds    seconds // 0 between two requests
+	request        request
 	hasReturned    bool
 	ofSuccessor    bool // it asks for a later pod, which is on another node
 
@@ -103,7 +100,7 @@ func (w *world) runDrainers() {
 		if d.next != w.now {
 			continue
 		}
-		if d.by.byName && d.requestEnds == 0 && w.slots[i].uid != d.uid {
+		if d.by.byName && d.request == (request{}) && w.slots[i].uid != d.uid {
 			d.uid, d.ofSuccessor, d.patience = w.slots[i].uid, true, patience{}
 		}
 		switch {
@@ -118,40 +115,40 @@ func (w *world) runDrainers() {
 	}
 }
 
-// askForEviction asks the webhook, and then the budget. Unless it is punctual, the webhook holds a request only once the
-// function has begun to prepare the eviction.
+// askForEviction asks the webhook, and then the budget.
 func (w *world) askForEviction(i int) {
 	d := &w.drains[i]
-	if d.requestEnds == 0 {
-		d.requestEnds = w.now + pick(w.punctual, webhookWaits, 0)
+	if d.request == (request{}) {
+		d.request = w.newRequest(i)
 	}
-	permitted := !w.has(webhook) || w.askWebhook(i)
-	if w.answer.prepares && d.requestEnds == w.now {
-		d.requestEnds += webhookWaits
+	w.answer = answer{says: permits}
+	if w.has(webhook) {
+		w.answer = w.review(i, &d.request)
 	}
-	switch {
-	case permitted && w.budgetAllows(i):
+	switch says := w.answer.says; {
+	case says == permits && w.budgetAllows(i):
 		w.slots[i].noNodeUntil = w.now + d.noNode
 		*d = drain{}
 		w.stop(i, pick(w.has(webhook), byEviction, byOthers))
-	case permitted:
+	case says == permits:
 		d.pauseFrom(w.now)
-	case w.now+1 < d.requestEnds:
+	case says == nothing, says == postpones && w.now+1 < d.request.ends:
 		d.next = w.now + 1
 	default:
 		w.judgeRefusal(i)
-		d.pauseFrom(d.requestEnds)
+		d.pauseFrom(pick(says == refuses, w.now, d.request.ends))
 	}
 }
 
 func (d *drain) pauseFrom(refusal seconds) {
-	d.next, d.requestEnds = min(refusal+d.pause, d.deadline), 0
+	d.next, d.request = min(refusal+d.pause, d.deadline), request{}
 	d.pause = min(2*d.pause, d.by.longestPause)
 }
 
-// budgetAllows is a PodDisruptionBudget with maxUnavailable 1. An unready pod may leave if it is the only one.
+// budgetAllows is a PodDisruptionBudget with maxUnavailable 1. An unready pod may leave if it is the only one, and
+// Kubernetes asks no budget about one that is Pending.
 func (w *world) budgetAllows(i int) bool {
-	return w.noBudget || w.readyPods() >= w.replicas-pick(w.slots[i].ready, 0, 1)
+	return w.noBudget || w.neverStarted(i) || w.readyPods() >= w.replicas-pick(w.slots[i].ready, 0, 1)
 }
 
 func (w *world) reachDeadline(i int) {
@@ -162,7 +159,7 @@ func (w *world) reachDeadline(i int) {
 	}
 	if d.by.kills {
 		w.transcript.say(w, "> the node of pod %d is terminated", i)
-		w.noteKill(i, d.by)
+		w.noteKill(i, d)
 		w.stop(i, byOthers)
 	} else if d.by.returnsAfter > 0 && !d.hasReturned {
 		again := w.newDrain(d.by, i)

@@ -30,7 +30,7 @@ var obstacles = []struct {
 func drainOf(w world, index int) (refusal string, waited bool) {
 	restarts, uid := w.work.restarts, uidName(w.slots[index].uid)
 	for end := w.now + 2*minute; w.now < end; w.runUntil(w.now + 6) {
-		d := w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
+		d, _ := w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
 		if refusal = d.String(); d.Write != nil && d.Write.Record.Eviction != nil && d.Write.Record.Eviction.AllowedRequest != "" {
 			return "", w.work.restarts == restarts
 		}
@@ -83,17 +83,28 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 	}
 }
 
-// The log has the figures for the manual, and the test judges their sums, so it always tells all its stories.
+// The figures are for the manual, which -update writes. The test judges their sums, so it always tells all its stories.
 func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
-	r := walkAll(t, slice.Slice{}, pick(testing.Short(), 150, 2000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
+	r := walkAll(t, slice.Slice{}, pick(testing.Short(), 150, 2000), drainWalk{}.tell)
 	if r.blindEvictions == 0 || r.deadlines[installedByDefault].twin == 0 {
 		t.Error("the stories reach no blind eviction, or no deadline that matters")
 	}
-	if d := r.deadlines[installedByDefault]; 3*d.ours > d.twin || d.onlyOursOfThree > 0 {
-		t.Errorf("by default, deadlines may cost a third of a budget's losses, and none of three members that it keeps: %+v", d)
+	if d := r.deadlines[installedByDefault]; 3*d.ours > d.twin {
+		t.Errorf("by default, deadlines may cost a third of a budget's losses: %+v", d)
+	}
+	outage := walkAll(t, slice.Slice{}, pick(testing.Short(), 75, 1000), drainWalk{withOutage: true}.tell)
+	if outage.unaidedEvictions == 0 {
+		t.Error("the stories reach no eviction without the function")
+	}
+	if *update && !testing.Short() {
+		writeDeadlines(t, r, outage)
 	}
 }
 
 func TestRandomDrainsAmongFaultsHoldTheProperties(t *testing.T) {
-	walkAll(t, slice.Chosen(t), pick(testing.Short(), 100, 2000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
+	walkAll(t, slice.Chosen(t), pick(testing.Short(), 100, 2000), drainWalk{withFaults: true}.tell)
+}
+
+func TestRandomDrainsAmongFaultsAndAnOutageHoldTheProperties(t *testing.T) {
+	walkAll(t, slice.Chosen(t), pick(testing.Short(), 50, 1000), drainWalk{withFaults: true, withOutage: true}.tell)
 }

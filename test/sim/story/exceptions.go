@@ -144,6 +144,14 @@ var Exceptions = []Exception{
 		},
 	},
 	{
+		"a pod that has never started would get another template, and etcd has no quorum", waitsForEvidence,
+		"That template is still judged. Members that are down do not tell their versions, and nothing shows a revision that no pod has.",
+		func(w *world, i int) bool {
+			isUnjudged := w.answer.reason == rollout.ReasonNoQuorum || w.answer.reason == rollout.ReasonRevisionNotCurrent
+			return w.neverStarted(i) && w.nextRevision(i) != w.slots[i].revision && !w.quorum && isUnjudged
+		},
+	},
+	{
 		"the function is blind, and no reading has shown the fault", keepsQuorum,
 		"If no member answers, a drain may take one pod at a time. Nothing shows that the member of another Ready pod has no " +
 			"vote, and the twin lets the pod go too. A reading in that pod's first minute does not count, nor one before a resume. " +
@@ -156,6 +164,27 @@ var Exceptions = []Exception{
 			}
 			e := w.record.Eviction
 			return e != nil && e.Index == i && !w.haltedAsUnhealthy()
+		},
+	},
+	{
+		"a trigger judges alone, and no stored reading has shown the fault", keepsQuorum,
+		"The same, after two minutes of silence. The trigger asks no member, and knows only what the function has written.",
+		func(w *world, i int) bool {
+			for j := range w.replicas {
+				if j != i && (!w.slots[j].ready || w.wasShown(j).plain) {
+					return false
+				}
+			}
+			return w.answer.by == triggerAlone && w.answer.says == permits && !w.haltedAsUnhealthy()
+		},
+	},
+	{
+		"the owner adds replicas while the function is out", respectsWaits,
+		"The new pods are above the partition, and only the function can lock them. Until then, Kubernetes updates them.",
+		func(w *world, i int) bool {
+			outageEnds := max(w.silent[leading].until, w.noWrites.until)
+			stoppedAt := w.fates[i].goneAt - stopTakes
+			return w.fates[i].by == byUnlock && outageEnds > w.scaledAt && stoppedAt <= outageEnds+minute && i >= w.scaledFrom
 		},
 	},
 }

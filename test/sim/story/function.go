@@ -9,24 +9,37 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// result is what has become of a decision.
+type result uint8
+
+const (
+	carriedOut result = iota
+	declined          // by the last check
+	notStored
+)
+
 // function is pkg/fn for the simulated world. An event takes no time; package sim has the races.
-func (w *world) function(intent roll.Intent) roll.Decision {
+func (w *world) function(intent roll.Intent) (roll.Decision, result) {
 	w.work.events++
 	o := w.observe(intent)
 	d := roll.Next(o)
 	for reads := 0; d.Needs != ""; reads++ {
 		if reads == 10 {
 			w.violate(boundedWork, nobody, "asks for ever for "+string(d.Needs))
-			return roll.Decision{}
+			return roll.Decision{}, declined
 		}
 		w.read(&o, &d)
 		d = roll.Next(o)
 	}
-	declined := !w.passesLastCheck(&o, d)
-	w.transcript.decision(w, &d, declined)
-	if declined {
-		return roll.Decision{}
+	switch {
+	case !w.passesLastCheck(&o, d):
+		w.transcript.decision(w, &d, declined)
+		return roll.Decision{}, declined
+	case d.Write != nil && w.during(w.noWrites):
+		w.transcript.decision(w, &d, notStored)
+		return d, notStored
 	}
+	w.transcript.decision(w, &d, carriedOut)
 	if d.Write != nil {
 		w.write(d.Write)
 	}
@@ -37,7 +50,7 @@ func (w *world) function(intent roll.Intent) roll.Decision {
 	if intent.Kind != roll.Evict && d.Outcome != roll.Stepped { // another event follows a step at once
 		w.judgePrintedCommand()
 	}
-	return d
+	return d, carriedOut
 }
 
 // passesLastCheck runs the function's own last check. An event takes no time, so the pods are still as it has read them.
@@ -59,6 +72,9 @@ func (w *world) passesLastCheck(o *roll.Observed, d roll.Decision) bool {
 func (w *world) write(write *rollout.Write) {
 	w.judgeWrite(write)
 	w.record, w.status = write.Record, write.Status
+	if e := write.Record.Eviction; write.Record.Done || e != nil && secondsAt(e.At) >= w.refusedAt {
+		w.refusedAt = 0
+	}
 	if write.SetPartition && !w.onDelete && write.Partition != w.partition {
 		w.partition, w.ownsPartition, w.manifestOwns = write.Partition, true, false
 		w.generation++
@@ -90,20 +106,6 @@ func (w *world) call(e roll.Effect) {
 	case roll.DeleteJob:
 		w.job = job{}
 	}
-}
-
-// answer is the function's last one to the webhook.
-type answer struct {
-	reason   rollout.Reason
-	prepares bool // it has taken a step, such as a leader move
-}
-
-func (w *world) askWebhook(i int) (allowed bool) {
-	uid := uidName(w.slots[i].uid)
-	d := w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
-	w.answer = answer{reason: d.Reason, prepares: d.Outcome == roll.Stepped}
-	e := w.record.Eviction
-	return e != nil && e.PodUID == uid && e.AllowedRequest != "" && secondsAt(e.At) == w.now
 }
 
 // job is the Job of a rehearsal or a hook. The zero value is none.

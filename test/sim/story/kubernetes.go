@@ -51,6 +51,12 @@ func (w *world) kubelet(i int) {
 
 func (w *world) alive(i int) bool { return w.slots[i].exists && w.slots[i].gone == 0 }
 
+// neverStarted says that the pod is Pending: it waits for a node, for its image or for its first start.
+func (w *world) neverStarted(i int) bool {
+	p := &w.slots[i]
+	return p.exists && (!p.hasRun || w.templateOf(i).flaw == unpullable)
+}
+
 func (w *world) templateOf(i int) template { return w.templates[w.slots[i].revision] }
 
 func (w *world) sidecarFails(i int) bool {

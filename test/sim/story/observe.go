@@ -55,13 +55,14 @@ func (w *world) observeMetadata() roll.Observed {
 	return o
 }
 
-// observe reads what the function knows before it asks any member.
-func (w *world) observe(intent roll.Intent) roll.Observed {
+// observeObjects reads the whole StatefulSet and its pods.
+func (w *world) observeObjects(intent roll.Intent) roll.Observed {
 	o := w.observeMetadata()
 	o.OnlyMetadata, o.Intent, o.Template = false, intent, w.observeTemplate(w.update)
 	for i := range o.Pods {
 		if p, seen := &w.slots[i], &o.Pods[i]; p.exists {
-			seen.Ready, seen.Trouble, seen.HasReadinessProbe = p.ready, w.trouble(i), true
+			seen.Ready, seen.Trouble = p.ready, w.trouble(i)
+			seen.NeverStarted = w.neverStarted(i)
 			seen.Created, seen.ReadyChanged = p.created.time(), p.readyChanged.time()
 			if restarted := p.restarted > 0 && w.now >= p.restarted; restarted && !w.cannotRun(i) {
 				seen.Started = p.restarted.time()
@@ -74,6 +75,27 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 			seen.NodeSilent = w.during(p.nodeAway)
 			seen.CouldStart = pick(w.now < p.scheduled, p.created, max(p.scheduled, p.restarted)).time()
 			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
+		}
+	}
+	return o
+}
+
+// observeWhole reads what a trigger knows when it judges an eviction alone: no settings, no nodes, no budget, and of the
+// next template only its image.
+func (w *world) observeWhole(intent roll.Intent) roll.Observed {
+	o := w.observeObjects(intent)
+	o.Successors = make([]snapshot.Successor, w.replicas)
+	for i := range o.Successors {
+		o.Successors[i].HigherMinor, o.Successors[i].MayChangeMinor = w.compareImages(i)
+	}
+	return o
+}
+
+// observe reads what the function knows before it asks any member.
+func (w *world) observe(intent roll.Intent) roll.Observed {
+	o := w.observeObjects(intent)
+	for i := range o.Pods {
+		if p, seen := &w.slots[i], &o.Pods[i]; p.exists {
 			seen.NodeDrained = intent.Kind == roll.Evict && (seen.UID == intent.PodUID || w.drains[i].uid == p.uid && !w.drains[i].ofSuccessor)
 		}
 	}
@@ -146,15 +168,16 @@ func (w *world) askMembers(o *roll.Observed) {
 			voting = append(voting, w.memberID(i))
 		}
 	}
+	var replies [maxPods]reply
 	for i := range o.Members {
 		m, t := &o.Members[i], w.templateOf(i)
 		lost := pick(w.during(w.slots[i].mute), losesAll, w.slots[i].loses)
 		w.slots[i].loses = losesNothing
-		w.noteReading(i, w.listens(i) && w.serves(i) && lost == losesNothing)
 		if !w.runs(i) || t.flaw == neverJoins || lost == losesAll {
 			m.Problem = pick(w.runs(i), snapshot.TimedOut, snapshot.Unreachable)
 			continue
 		}
+		replies[i] = pick(w.serves(i) && lost == losesNothing, healthyReply, sickReply)
 		sample := snapshot.Sample{Applied: index, Revision: index}
 		*m = snapshot.Member{
 			Reached: true, ID: w.memberID(i), Cluster: snapshot.ID(0xc0 + w.cluster), Term: uint64(w.term),
@@ -169,6 +192,7 @@ func (w *world) askMembers(o *roll.Observed) {
 			m.StorageFormat, o.Commit = versions[w.clusterMinor][:len("3.6")], pick(i == w.leader, index, o.Commit)
 		}
 	}
+	w.noteReading(replies[:w.replicas])
 	if w.alarm && o.AlarmsRead == snapshot.Yes {
 		o.Alarms = []snapshot.Alarm{{Member: w.memberID(0), Kind: snapshot.AlarmNoSpace, Text: "NOSPACE"}}
 	}
@@ -188,9 +212,7 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 	o.Successors = make([]snapshot.Successor, w.replicas)
 	for i, p := range o.Pods {
 		o.Successors[i] = successor(i, w.update)
-		o.Successors[i].HigherMinor = w.compareImages(i)
-		sameMinor := o.Successors[i].HigherMinor == snapshot.No && w.templateOf(i).minor == w.templates[w.update].minor
-		o.Successors[i].MayChangeMinor = !sameMinor
+		o.Successors[i].HigherMinor, o.Successors[i].MayChangeMinor = w.compareImages(i)
 		evicted := p.UID == o.Intent.PodUID || o.Record.Eviction != nil && p.UID == o.Record.Eviction.PodUID
 		if p.Exists && evicted && runsCurrent && !o.RecreatesWithNewTemplate() {
 			o.Returning = &roll.Returning{Index: i, Template: w.observeTemplate(w.current), Successor: successor(i, w.current)}
@@ -198,11 +220,11 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 	}
 }
 
-// compareImages tells what the names of the pod's image and of the new one say about a higher minor version.
-func (w *world) compareImages(i int) snapshot.Answer {
+// compareImages tells what the names of the pod's image and of the new one say about the minor version.
+func (w *world) compareImages(i int) (isHigher snapshot.Answer, mayChange bool) {
 	old, next := w.templateOf(i), w.templates[w.update]
 	if !w.slots[i].exists || old.byDigest != next.byDigest {
-		return snapshot.Unknown
+		return snapshot.Unknown, true
 	}
-	return pick(next.minor > old.minor, snapshot.Yes, snapshot.No)
+	return pick(next.minor > old.minor, snapshot.Yes, snapshot.No), next.minor != old.minor
 }

@@ -24,6 +24,7 @@ const (
 	waitsForEvidence = "P12"
 	drainGoesFirst   = "P13"
 	blindIsCareful   = "P14"
+	losesNoMore      = "P15"
 )
 
 // timeToAct is how long etcdroll may take to react to something that it can see.
@@ -51,8 +52,9 @@ func (c cause) String() string {
 type oracle struct {
 	overlaps int // rehearsals that began while a new pod was in its cool-down
 
-	blindEvictions int
-	shown          [maxPods]shown
+	blindEvictions   int
+	unaidedEvictions int // that a trigger has allowed without the function
+	shown            [maxPods]shown
 
 	fates   [maxPods]fate
 	records [maxTemplates + 1]trackRecord
@@ -66,16 +68,18 @@ type oracle struct {
 	emptySince        seconds // since when there is no pod at 0 replicas; 0 otherwise
 	wokeWith          int     // the template at the last wake from 0 replicas
 	scaledAt          seconds
+	scaledFrom        int // replicas
 
-	healed         bool // all lasting faults have ended, and the last template works
-	hadItsTurn     bool // all pods have got a template, and its rollout has not converged since
-	lostQuorum     bool
-	lostAt         seconds
-	lostAtDeadline bool
-	lostBeside     string // what etcdroll had to do with the first loss
-	judged         printed
-	work           work
-	violations     []string // each begins with its property, and is the same for stories that fail in the same way
+	healed           bool // all lasting faults have ended, and the last template works
+	hadItsTurn       bool // all pods have got a template, and its rollout has not converged since
+	lostQuorum       bool
+	lostAt           seconds
+	lostAtDeadline   bool
+	lostBesideOutage bool   // and the function was out during that drain
+	lostBeside       string // what etcdroll had to do with the first loss
+	judged           printed
+	work             work
+	violations       []string // each begins with its property, and is the same for stories that fail in the same way
 }
 
 // fate is what the next pod at one index is judged by.

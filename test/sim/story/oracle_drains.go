@@ -12,10 +12,12 @@ import (
 const (
 	// coolDown is the default of cooldownSeconds, for which a drain may wait after a member has come back.
 	coolDown seconds = 30
+	// joinsWithin is the default of the health timeout. A function that is blind cannot see a new member join, and waits as long.
+	joinsWithin seconds = minute
 	// clientsReturnWithin covers DNS caches and the longest backoff of a client whose member was down.
 	clientsReturnWithin seconds = 3 * minute
-	// moveTakes covers a move of the leadership and the pause after it. A tool that asks seldom needs a further request.
-	moveTakes       seconds = 20
+	// moveTakes covers a move of the leadership. A tool that asks seldom needs a further request.
+	moveTakes       seconds = 15
 	requestsForMove int     = 2
 )
 
@@ -41,8 +43,14 @@ func (w *world) nextRevision(i int) int {
 	return pick(w.onDelete || i >= w.partition, w.update, w.current)
 }
 
+// trustsPods says that the last answer to a drain has come from somebody who can ask no member.
+func (w *world) trustsPods() bool { return w.blind() || w.answer.by == triggerAlone }
+
 // mayHoldDrain says that the world has one of the reasons for which an eviction may wait, other than the leader move.
 func (w *world) mayHoldDrain(index int) bool {
+	if w.neverStarted(index) {
+		return w.templateHoldsDrain(index)
+	}
 	for i, p := range w.slots {
 		switch {
 		case i >= w.replicas:
@@ -50,11 +58,14 @@ func (w *world) mayHoldDrain(index int) bool {
 				return true
 			}
 		case i == index && !w.votes(i) && !p.ready: // a member that is down costs no vote
-		case !w.isSettled(i), i != index && w.blind() && w.wasShown(i) != shown{}:
+		case !w.isSettled(i):
+			return true
+		case i == index, !w.trustsPods():
+		case w.now-max(p.readyChanged, p.starts) < joinsWithin, w.wasShown(i) != shown{}:
 			return true
 		}
 	}
-	mayStillBeUnhealthy := w.blind() && w.haltedAsUnhealthy()
+	mayStillBeUnhealthy := w.trustsPods() && w.haltedAsUnhealthy()
 	return mayStillBeUnhealthy || w.othersMayBeUnfound(index) || w.templateHoldsDrain(index)
 }
 
@@ -67,7 +78,7 @@ func (w *world) othersMayBeUnfound(index int) bool {
 			areNew++
 		}
 	}
-	return areNew == w.replicas-1 || areNew > 1 && w.blind()
+	return areNew == w.replicas-1 || areNew > 1 && w.trustsPods()
 }
 
 func (w *world) haltedAsUnhealthy() bool {
@@ -83,7 +94,7 @@ func (w *world) templateHoldsDrain(i int) bool {
 		return true
 	case next == w.slots[i].revision:
 		return false
-	case w.flawed(next), t.placement == nowhere, w.blind() && w.bringsNewMinor(next):
+	case w.flawed(next), t.placement == nowhere, w.trustsPods() && w.bringsNewMinor(next):
 		return true
 	}
 	return next == w.update && (w.heldAsLast(i) || w.keepsWayBack(i) || w.status.HaltID != "")
@@ -118,6 +129,10 @@ func (w *world) stepIsUnderWay() bool {
 // judgeRefusal is P12.
 func (w *world) judgeRefusal(i int) {
 	d := &w.drains[i]
+	if w.answer.by == nobodyYet && w.outageEnds() > 0 {
+		d.heldByStep = false
+		return
+	}
 	if w.mayHoldDrain(i) {
 		d.needless, d.heldByStep = 0, w.stepIsUnderWay()
 		return
@@ -126,7 +141,8 @@ func (w *world) judgeRefusal(i int) {
 		d.needlessSince = w.now
 	}
 	if d.needless > requestsForMove && w.now-d.needlessSince > moveTakes {
-		w.violate(waitsForEvidence, i, pick(w.blind(), "a blind", "the")+" function holds a drain without a cause, as "+string(w.answer.reason))
+		how := pick(w.blind(), "a blind", "the") + " function holds a drain without a cause, as " + string(w.answer.reason)
+		w.violate(waitsForEvidence, i, pick(w.answer.by == triggerAlone, "a trigger alone holds a drain without a cause", how))
 	}
 }
 
@@ -154,6 +170,7 @@ func (w *world) judgeEviction(i int) {
 		w.drains[j].needless = 0       // the others were refused while this eviction was prepared
 	}
 	w.blindEvictions += pick(w.blind(), 1, 0)
+	w.unaidedEvictions += pick(w.answer.by == triggerAlone, 1, 0)
 	next := w.nextRevision(i)
 	if next == w.slots[i].revision || !w.serves(i) || !w.slots[i].ready {
 		return
@@ -161,7 +178,7 @@ func (w *world) judgeEviction(i int) {
 	if w.records[next].refused {
 		w.violate(waitsForEvidence, i, "an eviction gives a healthy member a template whose flaw has failed a rehearsal")
 	}
-	if w.blind() && w.bringsNewMinor(next) {
+	if w.trustsPods() && w.bringsNewMinor(next) {
 		w.violate(blindIsCareful, i, "a blind eviction brings a minor version that no pod runs")
 	}
 }
@@ -188,13 +205,13 @@ func (w *world) judgeBlame(status rollout.Status) {
 }
 
 // noteKill is called before a drainer kills the pod at its deadline.
-func (w *world) noteKill(i int, by *drainer) {
+func (w *world) noteKill(i int, d drain) {
 	if w.lostQuorum || !w.quorum || w.hasQuorumWithout(i) {
 		return
 	}
 	w.noteLostQuorum()
-	w.lostAtDeadline = true
-	w.lostBeside = "at a deadline: " + w.whyAnotherIsDown(i, by)
+	w.lostAtDeadline, w.lostBesideOutage = true, w.outageEnds() > d.deadline-d.by.limit
+	w.lostBeside = "at a deadline" + pick(w.lostBesideOutage, ", after an outage during the drain: ", ": ") + w.whyAnotherIsDown(i, d.by)
 }
 
 func (w *world) whyAnotherIsDown(killed int, by *drainer) string {

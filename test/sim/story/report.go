@@ -19,8 +19,9 @@ type report struct {
 	failures             map[string]failure
 
 	// These count stories too.
-	blindEvictions int
-	deadlines      [len(groupNames)]deadlines
+	blindEvictions   int
+	unaidedEvictions int
+	deadlines        [len(groupNames)]deadlines
 }
 
 // group is a kind of story whose losses at a deadline are counted apart.
@@ -77,6 +78,7 @@ func (r *report) add(line string, s *story) {
 	r.twinLost += pick(s.twin.lostQuorum, 1, 0)
 	r.demanded += pick(s.demanded, 1, 0)
 	r.blindEvictions += min(s.ours.blindEvictions, 1)
+	r.unaidedEvictions += min(s.ours.unaidedEvictions, 1)
 	onlyOurs := pick(s.ours.lostAtDeadline && !s.twin.lostQuorum, 1, 0)
 	r.deadlines[s.ours.group()].add(deadlines{
 		stories: 1, ours: pick(s.ours.lostAtDeadline, 1, 0), twin: pick(s.twin.lostAtDeadline, 1, 0),
@@ -119,6 +121,7 @@ func inParallel(n int, part func(i int) *report) *report {
 				}
 				sum.demanded += r.demanded
 				sum.blindEvictions += r.blindEvictions
+				sum.unaidedEvictions += r.unaidedEvictions
 				for g, d := range r.deadlines {
 					sum.deadlines[g].add(d)
 				}
@@ -150,7 +153,8 @@ func (r *report) String() string {
 		}
 		fmt.Fprintf(&b, "%d stories; P1 applied to %d; the quorum was lost in %d with etcdroll, in %d without, and in %d only with it\n",
 			r.stories, r.demanded, r.lostQuorum, r.twinLost, onlyOurs)
-		fmt.Fprintf(&b, "%d stories had a blind eviction; at a drainer's deadline, the quorum was lost:\n", r.blindEvictions)
+		fmt.Fprintf(&b, "%d stories had a blind eviction, and %d one without the function; at a drainer's deadline, the quorum was lost:\n",
+			r.blindEvictions, r.unaidedEvictions)
 		for g, d := range r.deadlines {
 			fmt.Fprintf(&b, "  %s (%d stories): in %d with etcdroll, in %d without, in %d only with it, of which %d have three members\n",
 				groupNames[g], d.stories, d.ours, d.twin, d.onlyOurs, d.onlyOursOfThree)

@@ -75,7 +75,7 @@ func replay(line string, t *transcript) (*story, error) {
 	return &s, nil
 }
 
-var knownActions = slices.Concat(actions, poolActions, unseenFaults())
+var knownActions = slices.Concat(actions, poolActions, outageActions, unseenFaults())
 
 // tell goes on with these actions and waits.
 func (s *story) tell(words string) error {

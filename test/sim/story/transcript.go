@@ -44,15 +44,21 @@ func (t *transcript) state(w *world) {
 }
 
 // decision leaves out polls that end in the same way as the one before.
-func (t *transcript) decision(w *world, d *roll.Decision, declined bool) {
+func (t *transcript) decision(w *world, d *roll.Decision, r result) {
 	if t == nil {
 		return
 	}
 	acts, gist := d.Write != nil || d.Effect.Kind != roll.NoEffect, d.Rule+string(d.Reason)
-	if acts && !declined || gist != t.lastDecision {
-		t.say(w, "  %s [%s] %s%s", pick(acts, "!", " "), d.Rule, d, pick(declined, "; DECLINED by the last check", ""))
+	if acts && r == carriedOut || gist != t.lastDecision {
+		fate := [...]string{declined: "; DECLINED by the last check", notStored: "; NOT STORED"}[r]
+		t.say(w, "  %s [%s] %s%s", pick(acts, "!", " "), d.Rule, d, fate)
 	}
 	t.lastDecision = gist
+}
+
+// unaided tells what a trigger has decided without the function.
+func (t *transcript) unaided(w *world, trigger int, message string) {
+	t.say(w, "    [the %s trigger alone] %s", pick(trigger == leading, "leading", "standby"), message)
 }
 
 func (w *world) describe() string {
@@ -74,6 +80,8 @@ func (w *world) describe() string {
 	add(w.alarm, "NOSPACE")
 	add(w.clusterMinor > 0, "cluster-3.7")
 	add(w.blind(), "%s", barredNames[w.barred])
+	add(w.during(w.silent[standby]), "%s", pick(w.during(w.silent[leading]), "silent", "silent-to-standby"))
+	add(w.during(w.noWrites), "no-writes")
 	add(w.paused, "paused")
 	add(w.now < w.opens, "window-closed")
 	add(w.otherFirst, "other-first")

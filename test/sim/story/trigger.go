@@ -65,9 +65,15 @@ func (w *world) runTrigger() {
 	}
 	w.due, w.gap = w.now+w.gap, min(2*w.gap, day)
 	switch {
+	case send && w.leaseHolds(nobody) && len(o.Outdated()) > 0 && !o.Set.Unlocked():
+		w.unseen, w.due = true, w.now+1
+	case send && w.during(w.silent[leading]):
+		w.unseen, w.due = true, w.now+w.retryDelay(w.silent[leading])
 	case send:
 		w.unseen, w.lastSent = false, w.now
-		switch d := w.function(roll.Intent{Kind: roll.Check, Hold: &hold}); {
+		switch d, result := w.function(roll.Intent{Kind: roll.Check, Hold: &hold}); {
+		case result == notStored:
+			w.unseen, w.due = true, w.now+w.retryDelay(w.noWrites)
 		case w.punctual, d.Reason == rollout.ReasonPodMissing && w.awaitsCreation(): // P9 counts these seconds
 			w.due = w.now + w.realDelay(&d)
 		case d.Write == nil && w.lastChange < w.now:

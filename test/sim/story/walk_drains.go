@@ -7,12 +7,22 @@ import (
 	"strings"
 )
 
-// drainWalk tells one random story about drains, with the webhook and at the real pace. Unless it has faults, etcd is healthy
-// and each template works, so only a drainer can cost the quorum.
-func drainWalk(seed uint64, withFaults bool, r *report) {
+// drainWalk is a kind of random story about drains, with the webhook and at the real pace.
+type drainWalk struct {
+	// Without faults, etcd is healthy and each template works, so only a drainer can cost the quorum.
+	withFaults bool
+	// withOutage has the default installation, whose function is out for a while. No approval holds its template.
+	withOutage bool
+}
+
+func (kind drainWalk) tell(seed uint64, r *report) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	c := randomConfig(random)
 	c.features |= webhook
+	if kind.withOutage {
+		c = c.byDefault()
+		c.features &^= approval
+	}
 	c.punctual, c.startTime = true, oneOf[seconds](random, 5, 15, 30, 45)
 	s := newStory(c)
 	tell := func(words string) {
@@ -21,7 +31,11 @@ func drainWalk(seed uint64, withFaults bool, r *report) {
 		}
 	}
 	tell(oneOf(random, leaders...))
-	for _, event := range eventsAroundADrain(random, s.ours.replicas, withFaults) {
+	events := eventsAroundADrain(random, s.ours.replicas, kind.withFaults)
+	if kind.withOutage {
+		events = slices.Insert(events, random.IntN(len(events)+1), oneOf(random, outageActions...).name)
+	}
+	for _, event := range events {
 		for event == anyAction {
 			if a := &actions[random.IntN(len(actions))]; s.picks(random, a) {
 				event = a.name
@@ -31,10 +45,21 @@ func drainWalk(seed uint64, withFaults bool, r *report) {
 	}
 	line := s.String()
 	s.settle(nil)
-	if withFaults {
+	if kind.withFaults {
 		s.end(nil)
+	} else {
+		s.judgeLoss()
 	}
 	r.add(line, &s)
+}
+
+// judgeLoss is P15, for a story in which etcd is healthy.
+func (s *story) judgeLoss() {
+	w := &s.ours
+	isPromised := w.group() == installedByDefault && !w.five
+	if isPromised && w.lostQuorum && !s.twin.lostQuorum && !w.lostBesideOutage {
+		w.violate(losesNoMore, nobody, "only etcdroll loses the quorum, "+w.lostBeside)
+	}
 }
 
 // leaders are the words that make each of three members the leader, long before anything else happens.

@@ -132,6 +132,8 @@ type world struct {
 
 	annotations
 	trigger
+	reviews
+	outages
 	oracle
 
 	lastChange seconds
@@ -145,7 +147,8 @@ type annotations struct {
 	status                      rollout.Status
 	paused                      bool
 	resume                      string
-	approved, lastApproved      int // revisions
+	refusedAt                   seconds // when the function last stored a refusal of an eviction; 0 if none is stored
+	approved, lastApproved      int     // revisions
 	ownsPartition, manifestOwns bool
 }
 
@@ -188,7 +191,7 @@ func (w *world) nextTimer() seconds {
 		p := &w.slots[i].passing
 		consider(p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until, w.drains[i].next)
 	}
-	consider(w.job.ends, w.noPods.until, w.blindness.until)
+	consider(w.job.ends, w.noPods.until, w.blindness.until, w.outageEnds())
 	return next
 }
 

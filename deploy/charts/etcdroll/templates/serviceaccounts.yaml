@@ -14,13 +14,14 @@ kind: ServiceAccount
 metadata: {name: etcdroll-resumer, namespace: "{{ .Release.Namespace }}", labels: {app.kubernetes.io/part-of: etcdroll}}
 automountServiceAccountToken: false
 ---
-# Of several triggers, only the one that holds the Lease sends events.
+# Of several triggers, only the one that holds the Lease sends events. In the second Lease, they note the evictions
+# that they allow while the function does not answer.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: etcdroll-trigger-lease, namespace: "{{ .Release.Namespace }}", labels: {app.kubernetes.io/part-of: etcdroll}}
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]} # a create cannot be restricted by name
-- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [etcdroll-trigger], verbs: [get, update]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [etcdroll-trigger, etcdroll-trigger-evictions], verbs: [get, update]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

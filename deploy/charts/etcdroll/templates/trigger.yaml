@@ -97,6 +97,7 @@ metadata:
   namespace: "{{ .Release.Namespace }}"
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # a trigger that does not work must hold no drain
   selector:
     matchLabels:
       app.kubernetes.io/name: etcdroll-trigger

@@ -83,7 +83,7 @@ func (in *Installation) judgeWrite(ctx context.Context, set *appsv1.StatefulSet,
 	}
 	switch changed, err := tryWrite(ctx, admissionClient(in.cluster), set, function); {
 	case isRefusal(err):
-		what := fmt.Sprintf("etcdroll cannot write to %s, so no rollout begins, and drains wait and then pass unreviewed: %v", name, err)
+		what := fmt.Sprintf("etcdroll cannot write to %s, so no rollout begins, and each pod of a drain waits for two minutes: %v", name, err)
 		// The refusal of function-changes does not say what has changed. That policy lets the user's own write pass.
 		if changed := changedInOwnWrite(ctx, in.cluster, set); changed != "" {
 			what += ". Another admission rule changes " + changed + " in each write"

@@ -19,8 +19,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// DryEviction is the result of an eviction as a dry run. Only etcdroll's webhook adds its warnings to the answer. It
-// does not pass a dry run on to the function, so no leader moves.
+// DryEviction is the result of an eviction as a dry run. Only etcdroll's webhook adds its warnings to the answer. The
+// mark only-reviewed makes it a probe, which the webhook answers at once, whatever the state of etcd.
 type DryEviction struct {
 	Pod      string // "" if there was no pod to try
 	Answered bool   // the API server reaches the webhook

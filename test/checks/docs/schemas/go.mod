@@ -17,6 +17,7 @@ require (
 	go.uber.org/zap v1.28.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.5 // indirect
 	golang.org/x/text v0.45.0 // indirect
+	k8s.io/apimachinery v0.38.0 // indirect
 )
 
 replace github.com/etcdroll/etcdroll => ../../../..

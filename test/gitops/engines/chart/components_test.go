@@ -88,6 +88,8 @@ var components = map[string]struct {
 	"disruption-budget": {nil, func(in installation) {
 		in.want("the selector", as[*policyv1.PodDisruptionBudget](in, "PodDisruptionBudget etcdroll/etcdroll-trigger").Spec.Selector.MatchLabels,
 			map[string]string{"app.kubernetes.io/name": "etcdroll-trigger"})
+		policy := as[*policyv1.PodDisruptionBudget](in, "PodDisruptionBudget etcdroll/etcdroll-trigger").Spec.UnhealthyPodEvictionPolicy
+		in.want("whether a trigger that crashes may leave its node", policy != nil && *policy == policyv1.AlwaysAllow, true)
 	}},
 	"token-review": {map[string]string{"sample": "TOKEN_REVIEW_NAMESPACE"}, func(in installation) {
 		in.want("the variable", in.env(in.function(), "ETCDROLL_TOKEN_REVIEW"), []string{"true"})

@@ -113,7 +113,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: A pod was evicted without a review by etcdroll
-        description: The API server did not reach the trigger, or the trigger did not reach the function. Only the PodDisruptionBudget protects the members of etcd.
+        description: The API server got no answer from the trigger, so only a PodDisruptionBudget applied. Or the trigger got none from the function, and checked only the pods.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollevictionnotreviewed
     - alert: EtcdrollEventRefused
       expr: sum(increase(etcdroll_events_sent_total{result="refused"}[15m])) > 0

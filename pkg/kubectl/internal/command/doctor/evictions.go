@@ -29,6 +29,8 @@ func (e *examination) checkEvictions(ctx context.Context) []check.Finding {
 	readLog := "look for the reason in the log of the trigger: " + e.triggerLog()
 	var found check.Finding
 	switch {
+	case tried.Reviewed && in.Found == snapshot.Yes:
+		return in.CheckPermitsLease(ctx)
 	case tried.Reviewed:
 		return nil
 	case tried.Answered:

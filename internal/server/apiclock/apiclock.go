@@ -1,4 +1,5 @@
-package apiserver
+// Package apiclock reads the clock of the API server from its responses.
+package apiclock
 
 import (
 	"context"
@@ -9,14 +10,17 @@ import (
 // dateKey is the context key for the variable that receives the Date header.
 type dateKey struct{}
 
-// withDate returns a context for one request. The time of the response, by the API server's
-// clock, is stored in date. All instances of roll-fn use this clock, because their own clocks
+// WithDate returns a context for one request. The time of the response, by the API server's
+// clock, is stored in date. All instances of etcdroll use this clock, because their own clocks
 // may differ.
-func withDate(ctx context.Context, date *time.Time) context.Context {
+func WithDate(ctx context.Context, date *time.Time) context.Context {
 	return context.WithValue(ctx, dateKey{}, date)
 }
 
-// dateReader stores the Date header of a response for withDate.
+// Wrap makes a client of the API server work with WithDate.
+func Wrap(next http.RoundTripper) http.RoundTripper { return dateReader{next} }
+
+// dateReader stores the Date header of a response for WithDate.
 type dateReader struct{ next http.RoundTripper }
 
 // RoundTrip sends the request. It stores the API server's time, from the header Date, for callers that must not
