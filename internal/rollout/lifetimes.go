@@ -58,7 +58,7 @@ func (r *Record) Lifetimes() []Lifetime {
 		{never, AtStake, []any{&r.UID, &r.Mismatch}},
 		{never, Plain, []any{&r.Seq, &r.EverConverged, &r.BeforeBase, &r.History, &r.Dropped, &r.Repeats}},
 		{never, Plain, []any{&r.SilentSince, &r.SilenceChecked, &r.Busy, &r.Blind, &r.Placements, &r.OldEntries}},
-		{never, Plain, []any{&r.Problems, &r.Evicted}},
+		{never, Plain, []any{&r.Problems, &r.Evicted, &r.Parts, &r.MissingSince}},
 		{Sleep, Plain, []any{&r.Eviction, &r.Starts}},
 		{Sleep | ManualResume, Plain, []any{&r.BrokenLink}},
 		{Sleep | ManualResume, AtStake, []any{&r.Doubt}},
@@ -80,6 +80,7 @@ func (r *Record) Lifetimes() []Lifetime {
 		// The counts that end in a halt. After a person has resumed, each limit counts from 0 again.
 		{NewRollout | Convergence | ManualResume, Edited, []any{&r.Attempts, &r.MoveTries}},
 		{NewRollout | ManualResume, Plain, []any{&r.Contention}},
+		{NewRollout | Convergence | ManualResume, Plain, []any{&r.Probation}},
 		{FreshStart | Convergence | ManualResume, Edited, []any{&r.RecentRevisions}},
 
 		// What is known about one rollout, and stays to be read after its end.
@@ -87,14 +88,14 @@ func (r *Record) Lifetimes() []Lifetime {
 		{NewRollout, Plain, []any{&r.FirstSeq, &r.Generation, &r.Started, &r.LeaderMoves, &r.MovedAt, &r.WorstLag}},
 		{NewRollout, Plain, []any{&r.UnplannedElections, &r.Unguarded, &r.DNSCacheSeconds, &r.Remarks, &r.Remarked}},
 		{NewRollout, Plain, []any{&r.GatesPassed, &r.VerdictIsDue, &r.WaitsUntil, &r.NeedsTurn}},
-		{NewRollout, Plain, []any{&r.MissingSince, &r.InsistedAt}},
+		{NewRollout, Plain, []any{&r.InsistedAt}},
 		{NewRollout | Sleep, Plain, []any{&r.FirstTerm}},
 		{TemplateChange, Plain, []any{&r.StartedRefused}},
 
 		// What only an unfinished rollout needs. Its summary keeps what people want to know.
 		{NewRollout | Convergence, AtStake, []any{&r.Base, &j.Rehearsal, &j.Refused, &j.Owed}},
 		{NewRollout | Convergence, Edited, []any{&r.Pods, &r.Stops, &r.Overrides, &r.About}},
-		{NewRollout | Convergence, Plain, []any{&r.Hold, &r.PromotedForNode, &r.Elections, &r.Replaced}},
+		{NewRollout | Convergence, Plain, []any{&r.Hold, &r.PromotedForNode, &r.HeldMove, &r.Elections, &r.Replaced}},
 		{NewRollout | Convergence, Plain, []any{
 			&j.Rehearsals, &j.FirstPassed, &j.NotChecked, &j.Version, &j.NoNode, &j.RefusedAt, &j.Retried,
 			&j.Trial, &j.Undecided, &j.Skipped, &j.Dropped, &j.Early, &j.Tried, &j.Untried,

@@ -70,7 +70,7 @@ type Record struct {
 
 	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered
 
-	MissingSince time.Time `json:"missingSince,omitzero"` // of a pod that Kubernetes should create from the old template
+	MissingSince time.Time `json:"missingSince,omitzero"` // of a pod that Kubernetes should have created
 	OldVersion   string    `json:"oldVersion,omitempty"`  // minor version of etcd in the current revision, while that is outdated
 	Asleep       bool      `json:"asleep,omitempty"`      // etcdroll has seen the StatefulSet without replicas and pods
 	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
@@ -78,6 +78,12 @@ type Record struct {
 	SilentSince map[string]time.Time `json:"silentSince,omitempty"` // by the UID of a pod whose member has not served since
 	Placements  map[string]string    `json:"placements,omitempty"`  // snapshot.Template.Placement, by revision
 	Busy        map[string]BusySpell `json:"busy,omitempty"`        // by the UID of a pod
+
+	Parts map[string]snapshot.Parts `json:"parts,omitempty"` // by revision
+	// HeldMove is nil unless a pod without a node gets a template for which the rollout itself waits for a person.
+	HeldMove *HeldMove `json:"heldMove,omitempty"`
+	// Probation has, by the UID of each new pod on probation, its restarts when it was first seen Ready.
+	Probation map[string]int `json:"probation,omitempty"`
 
 	SilenceChecked time.Time `json:"silenceChecked,omitzero"` // a late check that has confirmed SilentSince
 
@@ -167,6 +173,13 @@ func (r Record) Baseline() snapshot.Baseline {
 func (r Record) OutgrewLock(set snapshot.Set) bool {
 	wakes := (r.Asleep || r.Woke) && len(r.Members) == 0
 	return wakes || r.ScaledFrom > 0 && set.Partition >= r.ScaledFrom
+}
+
+// HeldMove says what the pod at Index still waits for. Without a Reason, it waits only for a moment, or for its rehearsal.
+type HeldMove struct {
+	Index  int    `json:"index"`
+	Reason Reason `json:"reason,omitempty"`
+	Why    string `json:"why,omitempty"`
 }
 
 // SeenRevision records when a new template appeared. Too many within an hour halt the rollout.

@@ -8,6 +8,7 @@ type Hold struct {
 	RequireApproval bool   `json:"requireApproval,omitempty"` // a missing approval approves nothing
 	WaitsFor        string `json:"waitsFor,omitempty"`        // NAMESPACE/NAME of a StatefulSet that comes first
 	MaxRolling      int    `json:"maxRolling,omitempty"`      // the limit that is reached; 0 if WaitsFor has a lower wave
+	Awaited         bool   `json:"awaited,omitempty"`         // a later wave waits for the end of this rollout
 }
 
 // Schedule is what the settings say about the time of a restart. The zero value allows any time.

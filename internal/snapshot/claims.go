@@ -1,6 +1,10 @@
 package snapshot
 
-import "github.com/etcdroll/etcdroll/internal/lookup"
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+)
 
 // Claims says which PersistentVolumeClaims with the data of a member are being deleted.
 type Claims struct {
@@ -12,6 +16,9 @@ type Claims struct {
 
 	// Further has, by the index of the pod, its deleted claims after the first, such as that of a separate WAL.
 	Further [][]DeletedClaim
+
+	// Newest has, by the index of a pod without a node, when the last of its claims was created. It is zero unless all are Bound.
+	Newest []time.Time
 }
 
 // DeletedClaim is a claim that only its pod keeps from going. The zero value is none.

@@ -6,6 +6,9 @@ import "time"
 type DNS struct {
 	CacheTime time.Duration // how long a cache may keep an answer; 0 when unknown
 	Names     []Name        // by the index of the pod
+
+	// PublishesUnready says that the headless Services are known to give a pod its name before it is Ready.
+	PublishesUnready bool
 }
 
 // Name is the answer for the name of one pod.

@@ -30,6 +30,7 @@ type Pod struct {
 
 	SidecarFails bool // something else keeps the pod unready, and the etcd container has no trouble of its own
 	FirstRun     bool // the running etcd container has never been restarted
+	Restarts     int  // the most of any container that has a liveness probe
 
 	// NeverStarted says that the pod is Pending, and that its status shows no run of the etcd container, past or present.
 	NeverStarted bool

@@ -26,10 +26,17 @@ type Template struct {
 	Rehearsed  Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
 	QuotaBytes int64    // 0 when not set
 	Placement  string   // digest of the fields that say on which nodes the pod can run
+	Parts      Parts
 	Editable   bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
 	OwnFlags   []string // if Editable: those of Flags that are in the template itself
 
 	DataWasPersistent bool // pods of an earlier revision have their data on a volume; only set if the template has a flaw
+}
+
+// Parts are the digests of the two halves of a template. The zero value is unknown.
+type Parts struct {
+	Nodes string `json:"nodes"` // the selector, the affinity, the tolerations and the spread
+	Rest  string `json:"rest"`  // all else, with the labels and annotations
 }
 
 // SetRisk adds a risk, unless the template has one of this kind already.

@@ -32,6 +32,8 @@ type Hold struct {
 	WaitsFor string `json:"waitsFor,omitempty"`
 	// MaxRolling is the limit that is reached; 0 if WaitsFor has a lower wave.
 	MaxRolling int `json:"maxRolling,omitempty"`
+	// Awaited says that a later wave waits for this rollout, which therefore ends only after the last member's cool-down.
+	Awaited bool `json:"awaited,omitempty"`
 }
 
 // Eviction asks the function to allow a tool, such as kubectl drain, to evict a pod. The function first makes sure that

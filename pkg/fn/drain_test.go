@@ -89,6 +89,7 @@ func TestADrainKeepsToTheValidKeysBesideAMistake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newBlindWorld(t, false)
 		hasSettings("cooldownSeconds: 86400\nwindow: never")(w)
+		w.Pods["etcd-2"].Status.ContainerStatuses[0].RestartCount = 1 // so it needs its cool-down
 		if got := w.review("etcd-1", "{}"); got.Allowed || !strings.Contains(got.Result.Message, "24h") {
 			t.Errorf("%+v", got)
 		}

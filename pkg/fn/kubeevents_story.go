@@ -27,7 +27,7 @@ func (v *Reconciliation) progressEvents() (texts []kubeEventText) {
 		name, was, is := o.Set.PodName(i), before.Pods[i], after.Pods[i]
 		if is.Ready.After(was.Ready) {
 			note := name + " is Ready"
-			if cooldown := o.Limits.ReadyTime(o.Set.MinReady); cooldown > 0 && is.Finished.IsZero() {
+			if cooldown := o.Limits.ReadyTime(o.Set.MinReady); cooldown > 0 && is.Finished.IsZero() && len(o.Outdated()) > 0 {
 				note += "; watching it for " + cooldown.String()
 			}
 			texts = append(texts, kubeEventText{"MemberReady", "Observe", note, normal})

@@ -96,7 +96,7 @@ var checks = []GateInfo{
 		"every pod is Ready",
 		advice.Say("Repair each pod that is not Ready.").Run("To see what is wrong", "kubectl describe pod POD")),
 	gate(ReadyLongEnough, Soft, readyLongEnough, ReadsPods, ForReplace|ForEvict|ForDrain,
-		"every pod has been Ready for at least cooldownSeconds and minReadySeconds, and one updated pod has outlived a liveness probe that has changed, or whose listener has",
+		"every pod has been Ready for at least cooldownSeconds and minReadySeconds, and one updated pod has outlived a liveness probe that has changed, or whose listener has; a drain does not wait for a pod of the last finished template that has not restarted",
 		advice.Say("Wait.")),
 	gate(MembersReachable, Hard, membersReachable, ReadsMembers, always|ForHealth,
 		"every member answers etcdroll",

@@ -121,6 +121,12 @@ func readyLongEnough(s snapshot.Snapshot, p snapshot.Plan) Finding {
 	return pass(measured, threshold)
 }
 
+// Probation says that a changed liveness probe has not proved harmless in any updated pod yet.
+func Probation(s snapshot.Snapshot) bool {
+	_, probation := onProbation(s, snapshot.HealthOnly)
+	return probation > 0
+}
+
 // onProbation returns the updated pod that has been Ready longest, if a changed liveness probe could still kill it;
 // otherwise -1. A pod that is down does not wait for that.
 func onProbation(s snapshot.Snapshot, p snapshot.Plan) (pod int, probation time.Duration) {

@@ -54,9 +54,23 @@ func reconnectedAfter(s snapshot.Snapshot, i int) time.Duration {
 	return cache + min(max(hangingDial, (failing/4*3).Truncate(time.Second)), longestBackoff)
 }
 
+// publishedFor is how long the name of pod i has had its address, at least, and what the pod has been for that time.
+func publishedFor(s snapshot.Snapshot, i int) (_ time.Duration, state string) {
+	if pod := s.Pod(i); s.DNS.PublishesUnready && !pod.Started.IsZero() {
+		return min(s.Now.Sub(pod.Started), s.Now.Sub(pod.Created)), "running" // the clock of its node may be slow
+	}
+	return ReadyFor(s, i), "Ready"
+}
+
 func nameSettled(s snapshot.Snapshot, i int) bool {
 	cache, _ := dnsCache(s)
-	return ReadyFor(s, i) >= cache
+	age, _ := publishedFor(s, i)
+	return age >= cache
+}
+
+// AwaitingDNS lists the pods that are up, and whose old address caches may still have.
+func AwaitingDNS(s snapshot.Snapshot) []int {
+	return lookup.Indexes(s.Set.PodCount(), func(i int) bool { return s.Up(i) && !nameSettled(s, i) })
 }
 
 func reconnected(s snapshot.Snapshot, i int) bool { return ReadyFor(s, i) >= reconnectedAfter(s, i) }
@@ -109,7 +123,8 @@ func nameObstacles(s snapshot.Snapshot, staying []int) []fault {
 	for _, i := range staying {
 		switch pod, name := s.Set.PodName(i), lookup.At(s.DNS.Names, i); {
 		case !nameSettled(s, i):
-			list = append(list, fault{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), pods: snapshot.PodSetOf(i)})
+			_, state := publishedFor(s, i)
+			list = append(list, fault{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been %s for %s (%s)", pod, state, cache, source), pods: snapshot.PodSetOf(i)})
 		case name.Current == snapshot.No:
 			list = append(list, fault{text: fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), pods: snapshot.PodSetOf(i), lasting: reconnected(s, i)})
 		case name.Current == snapshot.Unknown && dnsWorks && !reconnected(s, i):

@@ -132,3 +132,21 @@ func TestOnlyAPodThatIsDownNeedNotWaitForClients(t *testing.T) {
 		t.Errorf("an eviction, for which the answer may only be lost: %+v", f)
 	}
 }
+
+func TestANameThatIsPublishedEarlyLeavesTheCachesEarly(t *testing.T) {
+	for _, c := range []struct {
+		publishes    bool
+		running      time.Duration
+		others, want bool // others are new too, so no client may have reconnected
+	}{{true, 30 * time.Second, false, true}, {true, 29 * time.Second, false, false}, {false, time.Hour, false, false}, {true, time.Hour, true, false}} {
+		s := reachable(3, cachedFor(30), readyFor(1, 1))
+		if s.DNS.PublishesUnready = c.publishes; c.others {
+			readyFor(0, 1)(&s)
+			s.Pods[0].Created, s.Pods[0].Started = noon.Add(-c.running), noon.Add(-c.running)
+		}
+		s.Pods[1].Created, s.Pods[1].Started = noon.Add(-c.running), noon.Add(-c.running)
+		if f := JudgeGate(OthersReachable, s, snapshot.Plan{Pod: 2}); f.Passed != c.want {
+			t.Errorf("%+v: %s", c, f)
+		}
+	}
+}

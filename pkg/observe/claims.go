@@ -31,6 +31,8 @@ func (s *Observation) dependsOnClaims(d roll.Decision) bool {
 		return false
 	case s.Intent.Kind == roll.Evict:
 		return acts
+	case s.Paused && s.AwaitsPlacement():
+		return true
 	}
 	blockedByThem := s.Status.Reason == rollout.ReasonClaimDeleted || s.Status.Reason == rollout.ReasonClaimsUnreadable
 	return len(s.Outdated()) > 0 && (acts || advises || blockedByThem)

@@ -41,6 +41,9 @@ func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) er
 	membersErr := o.askMembers(ctx, s)
 	others.Wait()
 	s.Budget, s.DNS = budget, dns
+	if s.namesMayBeOlder() {
+		s.DNS.PublishesUnready = o.publishesUnready(ctx, s)
+	}
 	for _, i := range drained {
 		s.Pods[i].NodeDrained = true
 	}

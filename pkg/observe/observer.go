@@ -181,6 +181,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 	s.Paused, s.Approved = keys.IsPaused(annotations), annotations[keys.AnnotationApproved]
 	s.LastMemberApproved, s.WindowWaived = annotations[keys.AnnotationLastMemberApproved], annotations[keys.AnnotationWindowWaived]
 	s.Release, s.ResumeToken = annotations[keys.AnnotationRelease], annotations[keys.AnnotationResume]
+	s.ReplacesMember = annotations[keys.AnnotationReplacing] != ""
 	s.OtherManagers = ownership.OtherOwners(s.Object.ManagedFields)
 	_, s.OwnsPartitionField = ownership.Anchored(s.Object, keys.FieldManager, ownership.Partition)
 	s.OverrideDigest = stored.OverrideDigest(annotations)
@@ -270,7 +271,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) (string, er
 		return "", err
 	}
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
-	s.Template.Placement = podspec.Placement(&s.Object.Spec.Template.Spec)
+	s.Template.Placement, s.Template.Parts = podspec.Placement(&s.Object.Spec.Template.Spec), podspec.PartsOf(s.Object.Spec.Template)
 	if minor := s.jobs().Version; minor != "" {
 		s.Template.Rehearsed = snapshot.ParseVersion(minor + ".0")
 	}

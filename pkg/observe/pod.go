@@ -59,6 +59,11 @@ func Pod(pod *corev1.Pod, owner types.UID) snapshot.Pod {
 		p.NeverStarted = pod.Status.Phase == corev1.PodPending && !hasRun(s)
 		p.SidecarFails = s.Name != "" && !p.Ready && sidecarFails(pod, s)
 	}
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		if c.LivenessProbe != nil {
+			p.Restarts = max(p.Restarts, int(podspec.StatusOf(pod, c.Name).RestartCount))
+		}
+	}
 	if !p.Ready {
 		p.Trouble, p.Detail = trouble(pod)
 		p.CouldStart = couldStart(pod)

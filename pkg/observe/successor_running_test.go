@@ -3,6 +3,7 @@ package observe_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -165,5 +166,23 @@ func TestAnUnchangedProbeIsNotProvenIfItsListenerChanges(t *testing.T) {
 				t.Errorf("the second member waits for %s", s.Successors[0].Probation)
 			}
 		})
+	}
+}
+
+func TestAProbationIncludesTheStopOfTheContainer(t *testing.T) {
+	const fails = 49 * time.Second
+	for text, stops := range map[string]time.Duration{
+		"":                                 10 * time.Second,
+		"preStop: {sleep: {seconds: 5}}":   15 * time.Second,
+		"preStop: {sleep: {seconds: 25}}":  30 * time.Second,
+		"preStop: {httpGet: {port: 2379}}": 30 * time.Second,
+	} {
+		c := newChange(t, all(), container(func(c *corev1.Container) {
+			c.LivenessProbe = new(parsed[corev1.Probe](t, "httpGet: {path: /livez, port: 2379}, initialDelaySeconds: 45, periodSeconds: 2, failureThreshold: 1"))
+			c.Lifecycle = new(parsed[corev1.Lifecycle](t, text))
+		}))
+		if s, _ := c.decide(roll.Intent{}); s.Successors[0].Probation != fails+stops {
+			t.Errorf("%s: %s", text, s.Successors[0].Probation)
+		}
 	}
 }

@@ -90,7 +90,7 @@ func onTrust(s snapshot.Snapshot) snapshot.Snapshot {
 			s.Members[i] = snapshot.Member{Reached: true, Read: snapshot.Yes}
 		}
 	}
-	s.Limits.Cooldown = max(s.Limits.Cooldown, s.Limits.HealthTimeout)
+	s.Limits.Cooldown, s.DNS.PublishesUnready = max(s.Limits.Cooldown, s.Limits.HealthTimeout), false
 	s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o snapshot.Override) bool { return o.Gate == guard.ReadyLongEnough })
 	return s
 }

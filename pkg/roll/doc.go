@@ -11,8 +11,8 @@
 //  4. It lowers the partition by one, so that Kubernetes replaces this pod, and locks as soon as the new pod exists.
 //  5. It waits until the new pod is Ready, all members are healthy and the cool-down is over.
 //
-// After the last pod, it writes that the rollout has converged. A check that fails blocks the rollout, which goes on by
-// itself when the check passes. A new pod that misses its deadline halts it, until a resume or a new template.
+// When the last pod is healthy, it writes that the rollout has converged. A check that fails blocks the rollout, which goes
+// on by itself when the check passes. A new pod that misses its deadline halts it, until a resume or a new template.
 //
 // Each write takes one call of Next, which turns one observation into one decision. Next only computes; other packages
 // read the cluster and carry the decision out. It updates the record (record_update.go), and then takes the first rule of
@@ -33,7 +33,7 @@
 //     that changes only annotations. view.step builds both. The aim of a write is what it is to achieve, by which
 //     repetitions are counted.
 //   - The cool-down is how long a new pod must have been Ready before the next step. Probation lengthens it for a changed
-//     liveness probe, which kills a container only after a while.
+//     liveness probe, which kills a container only after a while. A second restart in that time halts the rollout.
 //   - What is at stake is the part of the annotations whose loss would let a rollout go on that must not.
 //   - The function is blind if Kubernetes calls a pod Ready, and no member tells the function how it is.
 //   - The doubt is what earlier readings have shown against a drain. It holds one while the function is blind.
@@ -91,14 +91,16 @@
 // windows and holds if it may raise the minor version (template_risks.go). A rehearsal that holds it back is tried again
 // (rules_retry.go). Other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the
 // table lets them. A stranded one needs no hook unless it may be upgraded. If its placement is known to change, that is a
-// move, which no window, wave, limit or mistake in the settings holds. A halt shows as Halted, a pause or a missing
-// approval of the template as Paused, and other waits as Pending, or as Blocked while a pod is not ready. Then the gates
-// must pass (else Blocked), then the check of package deletion. A drain that the last step has held goes first. Then the
-// Jobs run, and a leader hands over. The rehearsal may already run during the cool-down of the step before.
+// move, which no window, wave, limit or mistake in the settings holds. A move is pure if the template changes only the
+// choice of nodes; it passes a person's hold too, and leaves the status as it is (held_move.go). A halt shows as Halted, a
+// pause or a missing approval of the template as Paused, and other waits as Pending, or as Blocked while a pod is not
+// ready. Then the gates must pass (else Blocked), then the check of package deletion. A drain that the last step has held
+// goes first. Then the Jobs run, and a leader hands over. The rehearsal may already run during the cool-down before.
 //
-// An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go). With
-// five or more members, a drain needs all others healthy, but only a quorum of them past the cool-down. A pod in which etcd
-// has never started needs no quorum. While the function is silent, the trigger asks the same rule (eviction_unaided.go).
+// An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go). A
+// drain needs all others healthy, but the cool-down only of a quorum, and not of a pod of the base that has not restarted.
+// A pod in which etcd has never started needs no quorum. While the function is silent, the trigger asks the same rule
+// (eviction_unaided.go).
 //
 // A wait holds only the restart (rules_arrival.go). The gates about the template run during each one but a halt, and before
 // a window also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do

@@ -48,6 +48,7 @@ func waitsTable() string {
 	causes := [...]string{
 		routine: "routine: the member serves, or its pod may still start", space: "space: etcd has the alarm NOSPACE",
 		move:            "move: the pod has no node, and the new template changes its placement and keeps the minor version",
+		pureMove:        "[pure move](node-pools.md#if-a-hold-meets-a-drain): the same, and it changes only the choice of nodes",
 		upgradingRepair: "repair that may raise the minor version, or of a pod without a node whose old placement is not recorded",
 		repair:          "repair: the pod is broken", eviction: "eviction: Kubernetes would give it the new template",
 	}

@@ -168,7 +168,7 @@ func TestOnlyOnePodMayBeEvictedAtATime(t *testing.T) {
 	if d := Next(with(o, evict(1))); d.Outcome != Blocked || !golden.Matches(t, "being evicted", d.Message) {
 		t.Errorf("another request: %s", d)
 	}
-	if d := Next(with(o, ordinaryEvent, newTemplate("etcd-c"))); d.Write != nil || d.Reason != rollout.ReasonEvicting {
+	if d := Next(with(o, ordinaryEvent, newTemplate("etcd-c"))); d.Step != rollout.StepNote || d.Reason != rollout.ReasonEvicting {
 		t.Errorf("a new template: %s", d)
 	}
 	if d := Next(with(o, ordinaryEvent, partitionSet(0))); d.Step != rollout.StepLock || d.Write.Record.Eviction == nil {

@@ -45,8 +45,8 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	}
 	if blind {
 		verdict = verdict.Only(gatesOnTrust...)
-	} else if !v.o.Intent.CanWait && !getsTarget {
-		verdict = onceAQuorumHasSettled(verdict, s, plan)
+	} else if !v.o.Intent.CanWait {
+		verdict = v.onceEnoughHaveSettled(verdict, s, plan, getsTarget)
 	}
 	switch {
 	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node
@@ -74,27 +74,31 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	return v.withBudget(verdict, index)
 }
 
-// onceAQuorumHasSettled asks the gates about the cool-down and about DNS only for a quorum of the pods that stay, the oldest
-// first. If a newer one then fails, etcd still works. With fewer than five members, the quorum needs them all.
+// onceEnoughHaveSettled asks the gates about the cool-down and about DNS only for the pods in which they protect something:
 //
-// A blind function knows a member's health only from its time in a Ready pod, and an untried template can fail on each pod
-// that has just got it. So both wait for all.
-func onceAQuorumHasSettled(verdict guard.Verdict, s snapshot.Snapshot, plan snapshot.Plan) guard.Verdict {
-	staying := lookup.Indexes(len(s.Pods), func(i int) bool { return i != plan.Pod })
-	slices.SortStableFunc(staying, func(a, b int) int { return cmp.Compare(guard.ReadyFor(s, b), guard.ReadyFor(s, a)) })
-	spare := staying[min(quorum.OfPods(s.Set.Replicas), len(staying)):]
-	if len(spare) == 0 {
-		return verdict
+//   - The cool-down tries a template. A pod needs none if it runs that of the last finished rollout, and has not restarted.
+//   - A quorum of the pods that stay is enough, the oldest first. If a newer one then fails, etcd still works. With fewer than
+//     five members, the quorum needs them all. So does a pod that gets the new template, which can fail on each that has it.
+//
+// A blind function knows a member's health only from its time in a Ready pod, so it waits for all.
+func (v *view) onceEnoughHaveSettled(verdict guard.Verdict, s snapshot.Snapshot, plan snapshot.Plan, getsTarget bool) guard.Verdict {
+	proven := v.o.podsWhere(func(i int) bool { return s.Up(i) && s.Pod(i).FirstRun && s.Pod(i).Revision == v.o.base() })
+	var spare []int
+	if !getsTarget {
+		staying := lookup.Indexes(len(s.Pods), func(i int) bool { return i != plan.Pod })
+		slices.SortStableFunc(staying, func(a, b int) int { return cmp.Compare(guard.ReadyFor(s, b), guard.ReadyFor(s, a)) })
+		spare = staying[min(quorum.OfPods(s.Set.Replicas), len(staying)):]
 	}
 	s.Pods = slices.Clone(s.Pods)
 	s.Serving = lookup.Where(s.Serving, func(i int) bool { return !slices.Contains(spare, i) })
 	for _, i := range spare {
 		s.Pods[i].Ready = false
 	}
+	leftOut := map[snapshot.Gate][]int{guard.ReadyLongEnough: slices.Concat(spare, proven), guard.OthersReachable: spare}
 	return lookup.Map(verdict, func(f guard.Finding) guard.Finding {
-		if f.Gate == guard.ReadyLongEnough || f.Gate == guard.OthersReachable {
-			if ofQuorum := guard.JudgeGate(f.Gate, s, plan.Despite(spare...)); ofQuorum.Passed {
-				return ofQuorum
+		if pods := leftOut[f.Gate]; len(pods) > 0 {
+			if ofTheRest := guard.JudgeGate(f.Gate, s, plan.Despite(pods...)); ofTheRest.Passed {
+				return ofTheRest
 			}
 		}
 		return f

@@ -39,8 +39,10 @@ var rules = []rule{
 	{"every pod is updated and healthy", converging},
 	{"the event may not start a rollout", mayNotBegin},
 	{"a leader move is under way", movingLeader},
+	{"a pod without a node passes a hold", moveBesideHold},
 	{"the rollout waits for a person", waitsForAPerson},
 	{"the record shows a wait that lasts", recordedWait},
+	{"a liveness probe kills a new pod", killedOnProbation},
 	{"the configuration cannot be used", brokenConfig},
 	{"the alarm must be disarmed", alarmInTheWay},
 	{"a replaced pod is starting", replacedPod},
@@ -126,6 +128,8 @@ func (v *view) watchesPods() bool {
 		return true
 	case v.templateHalted(), v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason):
 		return true
+	case v.o.NeedsPerson() && v.onlyChoosesNodes(v.o.Set.CurrentRevision):
+		return true // a pod may lose its node
 	case v.o.Record.Promotion != nil, v.wouldGetUnusedRevision():
 		// Here and below, the current revision may have to change (revision_table.go).
 		return true

@@ -55,6 +55,7 @@ type Observed struct {
 	Approved       string // the annotation etcdroll.dev/approved: the only revision that may be rolled out; empty: every one may
 	Release        string // the annotation etcdroll.dev/release: a tool names its change there, and waits until etcdroll confirms it
 	ResumeToken    string // the user's resume annotation, a halt id
+	ReplacesMember bool   // the command replace-member has not finished
 	ConfigProblem  *rollout.ConfigProblem
 	OverrideDigest string // of the annotation from which Overrides come, also if it is missing
 

@@ -15,6 +15,7 @@ type podFacts struct {
 	heldBack                bool // under OrderedReady, by a lower pod that is not Ready
 	missingForReplaceWindow bool
 	missingForReadyTimeout  bool
+	missingBeforeTemplate   bool // the new template was applied after the pod went missing
 
 	// What Kubernetes says.
 	exists                  bool
@@ -62,10 +63,12 @@ func (o *Observed) isStranded(i int) bool {
 func (o *Observed) factsOf(i int) podFacts {
 	pod, member := o.Pod(i), o.Member(i)
 	if !pod.Exists {
+		since, getsOldTemplate := o.Record.MissingSince, !o.RecreatesWithNewTemplate()
 		return podFacts{
 			heldBack:                o.heldBack(i),
-			missingForReplaceWindow: o.hasLasted(o.Record.MissingSince, o.Limits.ReplaceWindow),
-			missingForReadyTimeout:  o.hasLasted(o.Record.MissingSince, o.Limits.ReadyTimeout),
+			missingForReplaceWindow: getsOldTemplate && o.IsOverdue(i),
+			missingForReadyTimeout:  getsOldTemplate && o.hasLasted(since, o.Limits.ReadyTimeout),
+			missingBeforeTemplate:   o.Record.Target != o.Set.UpdateRevision || !since.After(o.Record.Started),
 		}
 	}
 	f := podFacts{exists: true, ready: pod.Ready, serves: serves(member)}

@@ -61,6 +61,9 @@ func (f podFacts) classifyMissing() diagnosis {
 	case f.missingForReadyTimeout:
 		// Admission may refuse the old template, for example because its ServiceAccount is gone.
 		return diagnosis{podBroken, "has not been created within the ready timeout"}
+	case f.missingForReplaceWindow && f.missingBeforeTemplate:
+		// Its owner has seen that the pod is missing, so the new template is meant as its cure.
+		return diagnosis{podBroken, "is not created from the template before the new one"}
 	case f.missingForReplaceWindow:
 		return diagnosis{podStalled, "is not created"}
 	}

@@ -194,7 +194,10 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 func countsAsUp(o Observed, i int, d Decision) bool {
 	p := o.Pod(i)
 	excused := o.OutOfSpace() || o.OutdatedAt(i) && !o.Pod(d.Pod).Ready
-	return p.Usable() || p.Exists && !p.Terminating && excused && d.Reason != rollout.ReasonEvicting
+	if d.Reason == rollout.ReasonEvicting || o.Intent.Kind == Evict { // for a drain, any pod that has had its time to become Ready
+		excused = !o.Intent.CanWait && o.Now.Sub(p.Started) >= o.Limits.HealthTimeout
+	}
+	return p.Usable() || p.Exists && !p.Terminating && excused
 }
 
 // bothAreDown says that the deletion of one of the pods costs no voter, so that the other need not be up.

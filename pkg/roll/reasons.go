@@ -132,7 +132,7 @@ var Reasons = []Explanation{
 		advice.Say("Wait until another member has all data, and is connected to the other followers.").Run("To see how far the members are behind", showStatus)),
 	because(rollout.ReasonNotReady, "The new pod is not Ready.",
 		advice.Say("Repair the pod, and resume the rollout. "+revertIfAtFault).Run("To see what is wrong", "kubectl describe pod POD")),
-	because(rollout.ReasonPodBroken, "The new pod does not start.",
+	because(rollout.ReasonPodBroken, "The new pod does not start, or a changed liveness probe keeps killing it.",
 		advice.Say("Repair the pod, and resume the rollout. "+revertIfAtFault).Run("To see why it does not start", "kubectl describe pod POD")),
 	because(rollout.ReasonUnschedulable, "Kubernetes finds no node for the new pod.",
 		advice.Say("Add a node that the pod can use, for example in the zone of its volume. Then resume the rollout.")),

@@ -13,19 +13,25 @@ import (
 
 // This file records what the classifier needs, and one observation cannot show.
 
-// noteMissingPod records since when Kubernetes fails to create a pod from the old template, because a pod that does not
-// exist has no time of its own.
+// noteMissingPod records since when Kubernetes fails to create a pod, because a pod that does not exist has no time of its
+// own. A step has its own deadline, until another template comes.
 func noteMissingPod(r *rollout.Record, o *Observed) {
 	if o.OnlyMetadata { // which does not show whether a pod is held back
 		return
 	}
-	missing := o.anyPod(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !awaitsPod(*r, i) })
-	getsOldTemplate := !o.RecreatesWithNewTemplate() && !o.Set.Unlocked()
-	if missing && getsOldTemplate && !o.NeedsPerson() {
-		r.MissingSince = cmp.Or(r.MissingSince, o.Now)
-	} else {
+	missing := o.anyPod(func(i int) bool {
+		return !o.Pod(i).Exists && !o.heldBack(i) && (!awaitsPod(*r, i) || r.Step.Target != r.Target)
+	})
+	since := cmp.Or(r.MissingSince, o.Now)
+	// While a person is awaited, the ready timeout does not run. But it stays true that the template has come later.
+	if r.MissingSince = since; !missing || r.Done || o.Set.Unlocked() || o.NeedsPerson() && since.After(r.Started) {
 		r.MissingSince = time.Time{}
 	}
+}
+
+// IsOverdue says that the pod is missing for longer than a replacement takes, although no lower one holds it back.
+func (o *Observed) IsOverdue(i int) bool {
+	return !o.Pod(i).Exists && !o.heldBack(i) && o.hasLasted(o.Record.MissingSince, o.Limits.ReplaceWindow)
 }
 
 // confirmSilenceAfter is longer than a check of the members takes, so a confirmed silence rests on at least two.
@@ -89,16 +95,29 @@ func noteSilences(r *rollout.Record, o *Observed) {
 	}
 }
 
-// notePlacements remembers Template.Placement for each revision that is in use. A pod does not show it, because
+// notePlacements remembers the digests of the template for each revision that is in use. A pod does not show it, because
 // admission adds tolerations, requests and selectors.
 func notePlacements(r *rollout.Record, o *Observed) {
 	if o.OnlyMetadata || o.Template.Placement == "" || !o.Set.StatusCurrent() {
 		return
 	}
 	inUse := append(o.podRevisions(), o.Set.CurrentRevision)
-	r.Placements = copied(r.Placements)
-	maps.DeleteFunc(r.Placements, func(revision, _ string) bool { return !slices.Contains(inUse, revision) })
-	r.Placements[o.Set.UpdateRevision] = o.Template.Placement
+	r.Placements = withDigest(r.Placements, inUse, o.Set.UpdateRevision, o.Template.Placement)
+	r.Parts = withDigest(r.Parts, inUse, o.Set.UpdateRevision, o.Template.Parts)
+}
+
+func withDigest[D any](known map[string]D, inUse []string, revision string, digest D) map[string]D {
+	known = copied(known)
+	maps.DeleteFunc(known, func(revision string, _ D) bool { return !slices.Contains(inUse, revision) })
+	known[revision] = digest
+	return known
+}
+
+// lacksParts says that an earlier release has written the record. The parts of a template can be read only until the next
+// one comes, so they are worth one write.
+func (o *Observed) lacksParts() bool {
+	_, hasParts := o.Record.Parts[o.Set.UpdateRevision]
+	return o.Converged() && !hasParts && o.Record.Placements[o.Set.UpdateRevision] != ""
 }
 
 func (o *Observed) podRevisions() []string {

@@ -50,6 +50,7 @@ func updatedRecord(r rollout.Record, o Observed) rollout.Record {
 	noteRemarks(&r, o)
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	noteSlowStop(&r, o)
+	noteProbation(&r, &o)
 	endReplacement(&r, o)
 	noteOldVersion(&r, o)
 	if r.Asleep && o.Set.Replicas > 0 && o.Set.StatusCurrent() {
@@ -163,7 +164,10 @@ func endEviction(r *rollout.Record, o Observed) {
 	notUsed := !evicted && o.Now.Sub(e.At) >= o.Limits.EvictWindow // the request to evict the pod has certainly ended
 	newPodReady := evicted && o.Up(e.Index)
 	if newPodReady {
-		delete(r.Attempts, e.Index) // the drain is why this pod must be replaced again, not a failure
+		delete(r.Attempts, e.Index)     // the drain is why this pod must be replaced again, not a failure
+		if p := r.Promotion; p != nil { // and why it has needed a promotion
+			r.Promotion = &rollout.Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
+		}
 	}
 	if removedByScaling || notUsed || newPodReady {
 		r.Eviction = nil
@@ -212,6 +216,7 @@ func endReplacement(r *rollout.Record, o Observed) {
 	pod, elapsed := o.Pod(step.Index), o.Now.Sub(step.Started)
 	switch {
 	case o.behindARepair(step.Index):
+	case !pod.Exists && step.Target != r.Target && o.state(step.Index) == podBroken: // a later template may cure it
 	case pod.Missing(), step.IsOldPod(pod) && step.Kind == rollout.StepDelete && elapsed < o.Limits.CallWindow: // the delete may be under way
 		return
 	case step.IsOldPod(pod):

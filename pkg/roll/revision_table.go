@@ -110,7 +110,7 @@ func (v *view) awaitsDeletion() bool {
 }
 
 func (v *view) etcdrollDeletesNext() bool {
-	if v.next.pod == noPod || v.flawFor(v.next.pod) != "" {
+	if v.next.pod == noPod || v.flawFor(v.next.pod) != "" || v.rec.HeldMove != nil && v.rec.HeldMove.Reason != "" {
 		return false
 	}
 	needsDeletion := v.o.state(v.next.pod).down() || len(v.o.Serving) > 0 // lowering the partition does nothing then

@@ -24,6 +24,8 @@ func evictingPod(v *view) (Decision, bool) {
 	case !v.o.OnlyMetadata && !v.o.Pod(e.Index).Exists && v.o.heldBack(e.Index):
 		// Kubernetes creates the new pod only when a lower one is Ready, which may take a repair. The gates see both pods.
 		return Decision{}, false
+	case v.o.IsOverdue(e.Index), !v.o.Pod(e.Index).Exists && awaitsPod(v.rec, e.Index):
+		return Decision{}, false // admission refuses the new pod, or a step has taken it over
 	case evictionHasBegun(*e, v.o.Snapshot) && (!v.o.Now.Before(EvictionDeadline(*e, v.o.Snapshot)) || v.o.Pod(e.Index).Trouble != snapshot.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
 	case (v.rec.OpenMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:

@@ -51,7 +51,7 @@ func watchJob(v *view) (Decision, bool) {
 		return v.jobFailed(job, status.Words), true
 	case status.State == JobAbsent && job.Seen:
 		return v.jobFailed(job, "the Job was deleted before etcdroll saw its result"), true
-	case status.State == JobAbsent && v.o.StandsStill() && !v.callUnderWay(job):
+	case status.State == JobAbsent && v.standsStillFor(job) && !v.callUnderWay(job):
 		return v.removeJob(job)
 	case status.State == JobAbsent && creations.IsLoop() && !v.callUnderWay(job):
 		return v.jobFailed(job, fmt.Sprintf("etcdroll has asked for the Job %d times, and has never found it; "+
@@ -77,7 +77,7 @@ func (v *view) unwanted(job rollout.Job) bool {
 	case job.Target != v.target(), job.Index >= v.o.Set.Replicas:
 		return true
 	case job.Kind == rollout.JobRehearsal:
-		isOutOfTime := v.o.StandsStill()
+		isOutOfTime := v.standsStillFor(job)
 		if job.Early {
 			isOutOfTime = v.o.NeedsPerson() || settingsKnown && !v.applies(forWindow, job.Index)
 		}
@@ -86,6 +86,11 @@ func (v *view) unwanted(job rollout.Job) bool {
 		return settingsKnown && job.CronJob != v.o.Limits.BeforeHook
 	}
 	return settingsKnown && job.CronJob != v.o.Limits.AfterEachHook
+}
+
+func (v *view) standsStillFor(job rollout.Job) bool {
+	isForHeldMove := v.rec.HeldMove != nil && v.rec.HeldMove.Index == job.Index && job.Kind == rollout.JobRehearsal
+	return v.o.StandsStill() && !isForHeldMove
 }
 
 // removeJob deletes the Job, and forgets it when it is gone and no process may still create it.
@@ -161,6 +166,11 @@ func (v *view) jobPassed(job rollout.Job) Decision {
 			r.Pods[job.Index] = times
 		}
 	}
+	return v.shownUnlessHeld(d)
+}
+
+// shownUnlessHeld puts the end of a Job into the status. A halt or another wait stays there.
+func (v *view) shownUnlessHeld(d Decision) Decision {
 	if !v.o.StandsStill() {
 		d.Write.Status = rollout.Status{Phase: rollout.PhaseRolling, Reason: d.Reason, Message: d.Message}
 	}
@@ -202,12 +212,11 @@ func (v *view) rehearsalGoesOn(job rollout.Job) Decision {
 func (v *view) rehearsalSkipped(job rollout.Job) Decision {
 	why := v.o.Job.Words
 	d := v.endJob(job, job.Describe(v.o.Set)+" is skipped, because "+why)
-	d.Write.Status = rollout.Status{Phase: rollout.PhaseRolling, Reason: d.Reason, Message: d.Message}
 	jobs := &d.Write.Record.Jobs
 	v.noteVerdict(jobs, &rollout.Rehearsal{PodUID: job.PodUID, At: v.o.Now})
 	jobs.Skipped = why
 	addNotChecked(jobs, "the whole template, because "+why)
-	return d
+	return v.shownUnlessHeld(d)
 }
 
 func (v *view) noteVerdict(jobs *rollout.Jobs, result *rollout.Rehearsal) {

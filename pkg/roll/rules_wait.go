@@ -42,7 +42,18 @@ func converging(v *view) (Decision, bool) {
 	} else if problem := v.o.ConfigProblem; problem != nil {
 		d = v.block(problem.Reason, noPod, nil, problem.Message) // a mistake in the user's configuration is no success
 	}
-	return v.onceSettled(noPod, d)
+	settling := *v
+	if v.onlyTheLastMemberCoolsDown() {
+		settling.o.Limits.Cooldown = 0 // minReadySeconds still counts
+	}
+	return settling.onceSettled(noPod, d)
+}
+
+// onlyTheLastMemberCoolsDown says that the other members have proved the template, and that no restart follows which its
+// cool-down could prevent. The gates of the next rollout still wait for it, but those of a later wave cannot.
+func (v *view) onlyTheLastMemberCoolsDown() bool {
+	young := v.o.podsWhere(func(i int) bool { return guard.ReadyFor(v.o.Snapshot, i) < v.o.Limits.Cooldown })
+	return len(young) == 1 && v.o.Set.Replicas > 1 && v.o.Pod(young[0]).FirstRun && !v.rec.Hold.Awaited
 }
 
 // onceSettled gives the decision if the cluster is healthy and the cool-down is over. It waits even in a halt, because no

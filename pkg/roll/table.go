@@ -18,6 +18,7 @@ const (
 	routine         cause = iota // the pod is outdated, and not broken
 	space                        // the same, while etcd has the alarm NOSPACE and accepts no writes
 	move                         // the pod has no node, and the new template changes its placement and keeps its minor version
+	pureMove                     // the same, and it changes only which nodes it chooses (held_move.go)
 	repair                       // the pod is broken
 	upgradingRepair              // the pod is broken, and the new template may raise the minor version of etcd
 	eviction                     // another program evicts the pod, which cannot keep its template, as under OnDelete
@@ -48,9 +49,10 @@ const (
 //   - A move is the second half of a drain, whose deadline runs while the member is down. It is no repair before the ready
 //     timeout, because a node may still come. Of the Jobs it needs only its rehearsal (skipsHooks). Any other stranded
 //     pod is routine until then.
+//   - A hold keeps running members as they are, and keeps none down. A pure move brings nothing that a hold is there for.
 //   - Under NOSPACE all writes fail, and the gates admit only a template that makes room. That needs no schedule, even
 //     with a higher version.
-//   - Routine, space and move need no forFlaw: a failed Job or an unhealthy new pod stops them anyway. With forFlaw, a
+//   - Routine, space and the moves need no forFlaw: a failed Job or an unhealthy new pod stops them anyway. With forFlaw, a
 //     failed rehearsal would never be tried again.
 //   - An eviction waits for little, because it holds up the drain of a node. That of a pod that is down does not ask
 //     the table at all.
@@ -58,6 +60,7 @@ var table = [...][]wait{
 	routine:         {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
 	space:           {forHalt, forPause, forApproval, forJobs},
 	move:            {forHalt, forPause, forApproval, forLastMember, forJobs},
+	pureMove:        {forJobs},
 	repair:          {forHalt, forPause, forApproval, forFlaw},
 	upgradingRepair: {forHalt, forPause, forApproval, forFlaw, forWave, forLimit, forLastMember, forWindow},
 	eviction:        {forFailure, forFlaw, forLastMember},
@@ -107,7 +110,11 @@ func (v *view) applies(w wait, index int) bool {
 
 // taskFor names the cause for which this pod would get the new template.
 func (v *view) taskFor(index int) task {
-	if index == noPod || v.o.state(index) != podBroken {
+	isBroken := index != noPod && v.o.state(index) == podBroken
+	if v.movesPurely(index) && (!isBroken || v.o.NeedsPerson()) { // a repair would wait for that person
+		return task{index, pureMove}
+	}
+	if !isBroken {
 		if v.onlyMoves(index) && !v.o.OutOfSpace() {
 			return task{index, move}
 		}

@@ -31,7 +31,7 @@ func begunFrom(base string) func(*Observed) {
 
 func TestEachPodHasOneState(t *testing.T) {
 	missingFor := func(d time.Duration) []func(*Observed) {
-		return []func(*Observed){missing(1), func(o *Observed) { o.Record.MissingSince = o.Now.Add(-d) }}
+		return []func(*Observed){missing(1), func(o *Observed) { o.Record.MissingSince, o.Record.Target = o.Now.Add(-d), newRev }}
 	}
 	pullFails := func(o *Observed) { o.Pods[1].Trouble = snapshot.ImageTrouble }
 	cutOff := func(o *Observed) { o.Members[1].Leader, o.Members[1].Read = 0, snapshot.No }

@@ -35,6 +35,7 @@ func newView(o Observed) *view {
 		v.o.ResumeToken = ""
 	}
 	v.next = v.nextTask()
+	v.rec.HeldMove = v.heldMove()
 	v.rec.InsistedAt = v.insistedAt()
 	if p := v.rec.Promotion; p != nil && v.promotionIsOver(*p) {
 		v.rec.Promotion = nil

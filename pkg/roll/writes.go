@@ -25,7 +25,7 @@ func (v *view) addNote(d Decision) Decision {
 		d.Write = v.step(rollout.StepNote, d.Reason, d.Pod, d.Message).Write
 	case v.hidesCooldown(d):
 		d.Write = v.step(rollout.StepNote, d.Reason, d.Pod, v.cooldownText()).Write
-	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged(), v.doubtChanged():
+	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged(), v.doubtChanged(), v.o.lacksParts():
 		d.Write = &rollout.Write{Record: v.rec.Clone(), Status: v.o.Status}
 	default:
 		return d
@@ -90,6 +90,10 @@ func (v *view) evidenceChanged() bool {
 		!v.o.Intent.isDrain() || slices.Equal(now.Drains.PodUIDs, stored.Drains.PodUIDs),
 		now.Step == nil || stored.Step == nil || now.Step.GoneAt.Equal(stored.Step.GoneAt),
 		now.MissingSince.Equal(stored.MissingSince),
+		// A pod that goes missing, or loses its node, is judged by what came before it.
+		stored.Eviction == nil || now.Target == stored.Target && (now.Eviction != nil || !v.o.Paused),
+		(now.HeldMove == nil) == (stored.HeldMove == nil),
+		maps.Equal(now.Probation, stored.Probation),
 		now.InsistedAt.Equal(stored.InsistedAt),
 		now.SilenceChecked.Equal(stored.SilenceChecked),
 		maps.EqualFunc(now.SilentSince, stored.SilentSince, time.Time.Equal),

@@ -78,6 +78,13 @@ func (r *trackedRollout) waitsToStart() bool {
 // countsAsRunning reports whether the rollout counts for MaxRolling.
 func (r *trackedRollout) countsAsRunning() bool { return r.started || !r.startAllowedAt.IsZero() }
 
+// isAwaited says that a rollout of a later wave will start when this one has finished.
+func (r *trackedRollout) isAwaited(all []*trackedRollout) bool {
+	return r.unfinished && slices.ContainsFunc(all, func(other *trackedRollout) bool {
+		return other.wave > r.wave && other.unfinished && other.waitsToStart()
+	})
+}
+
 // compareOrder sorts rollouts by the order in which they start: the lowest wave first, then the highest priority, then the
 // longest wait.
 func compareOrder(a, b *trackedRollout) int {

@@ -204,6 +204,23 @@ func TestAWaveStartsWhenThePreviousWaveIsFinished(t *testing.T) {
 	})
 }
 
+func TestARolloutLearnsThatALaterWaveWaitsForIt(t *testing.T) {
+	first, second := &trackedRollout{unfinished: true, started: true}, &trackedRollout{wave: 1, unfinished: true, replacesPods: true}
+	for name, c := range map[string]struct {
+		other   trackedRollout
+		awaited bool
+	}{
+		"it waits":      {*second, true},
+		"it has begun":  {trackedRollout{wave: 1, unfinished: true, replacesPods: true, started: true}, false},
+		"it is idle":    {trackedRollout{wave: 1}, false},
+		"the same wave": {trackedRollout{unfinished: true, replacesPods: true}, false},
+	} {
+		if got := first.isAwaited([]*trackedRollout{first, &c.other}); got != c.awaited {
+			t.Errorf("%s: awaited %t", name, got)
+		}
+	}
+}
+
 func TestARolloutWaitsForApproval(t *testing.T) {
 	inSimulation(t, Limits{RequireApproval: true}, func(t *testing.T, sim *simulation) {
 		sim.addConverged(etcdSet)

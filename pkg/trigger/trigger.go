@@ -142,7 +142,8 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		delete(t.vanished, key)
 	}
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
-	observed.Intent.Hold = &rollout.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
+	// takeDueEvent finds out what the other StatefulSets mean for this one.
+	observed.Intent.Hold = &rollout.Hold{RequireApproval: t.Limits.RequireApproval, Awaited: observed.Record.Hold.Awaited}
 	observed.Intent.Dropped = state.memory.update(set, observed)
 	decision = roll.Next(observed)
 	state.quiet.update(awaitsPod(observed, decision, int(set.Status.ReadyReplicas)), observed.Now)
@@ -252,7 +253,7 @@ func (t *Trigger) takeDueEvent(key string) (*event.Event, roll.Observed) {
 		}
 	}
 	e := state.continueEvent
-	hasNews := state.changed || observed.Intent.Dropped.ID != ""
+	hasNews := state.changed || observed.Intent.Dropped.ID != "" || hold.Awaited != observed.Record.Hold.Awaited
 	if hasNews || e == nil || held || observed.Held() {
 		e = new(newEvent(targetOf(observed), events.Diverged{
 			UID: observed.Set.UID, Generation: observed.Set.Generation, TargetRevision: observed.Set.UpdateRevision,
@@ -274,7 +275,7 @@ func (t *Trigger) holdOrAllow(state *setState, now time.Time) (hold rollout.Hold
 			state.startAllowedAt = now
 		}
 	}
-	hold.RequireApproval = t.Limits.RequireApproval
+	hold.RequireApproval, hold.Awaited = t.Limits.RequireApproval, state.isAwaited(t.allRollouts())
 	return hold
 }
 

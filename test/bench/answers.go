@@ -20,6 +20,7 @@ var answers = []struct {
 	{"serial clients", serialTable},
 	{"faulty members", faultsTable},
 	{"time", timeTable},
+	{"drains", drainsTable},
 	{"targets", targetsText},
 }
 
@@ -56,6 +57,12 @@ func serialTable(all runs) string {
 		count("failed with the recipe", func(r run) int { return r.Recipe.Failed }))
 }
 
+func drainsTable(all runs) string {
+	rows := allRows(func(r row) bool { return r.day.drains() })
+	lost := count("lost leases", func(r run) int { return r.LostLeases })
+	return rangeTable(all, rows, "what happens | done by", row.String, column{"last eviction, seconds", "%.0f", lastEviction}, pauseColumn, electionsColumn, lost)
+}
+
 func faultsTable(all runs) string {
 	rows := allRows(func(r row) bool { return r.day.bad() })
 	label := func(r row) string { return fmt.Sprintf("%s | %s", r.day, r.method) }
@@ -84,24 +91,12 @@ func rangeTable(all runs, rows []row, labelHead string, label func(row) string, 
 	return text + writeRates(all.of(rows...))
 }
 
-// timeTable has the durations that have a target. The headline has those by the clock.
+// timeTable has the medians that have a target.
 func timeTable(all runs) string {
-	text := tableHead("what happens | median, seconds | native | etcdroll | etcdroll divided by native | target")
-	add := func(d day, what string, native, ours, target float64) {
-		text += fmt.Sprintf("| %s | %s | %.0f | %.0f | %.2f | %.2f |\n", d, what, native, ours, ours/native, target)
-	}
-	if native, ours := withEqualWaits(all); native > 0 {
-		add(healthyUpgrade, "from the first stop, with equal waits", native, ours, maxEqualRatio)
-	}
-	for _, s := range slices.Backward(scenarios) { // the healthy upgrade first
-		if _, measured := settledRatio(all, s); measured {
-			native, ours := all.of(s.rows()[0]).median(took), all.of(s.rows()[1]).median(took)
-			add(s.day, fmt.Sprintf("from the apply, with %d s added to the native side", peer.MinReady),
-				native+float64(peer.MinReady), ours, maxSettledRatio[s.day])
-		}
-		if _, measured := downRatio(all, s); measured {
-			native, ours := all.of(s.rows()[0]).median(peerDown), all.of(s.rows()[1]).median(peerDown)
-			add(s.day, "a member is down, without its graceful stop", native, ours, maxDownRatio)
+	text := tableHead("what happens | median | native | etcdroll | etcdroll divided by native | target")
+	for _, r := range races {
+		if native, ours, measured := r.medians(all); measured {
+			text += fmt.Sprintf("| %s | %s | %.0f | %.0f | %.2f | %.2f |\n", r.scenario, r.what, native, ours, ours/native, r.target)
 		}
 	}
 	return text

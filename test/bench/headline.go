@@ -35,9 +35,10 @@ func (b *bench) measureHeadline(ctx context.Context, rows []row) error {
 // about the same neighbours.
 func (b *bench) inTurns(ctx context.Context, prefix string, rows []row, atOnce int) error {
 	saved, places := slices.Clone(b.saved), make(chan struct{}, atOnce)
-	errs := make([]error, b.perRow*len(rows))
+	most := max(b.perRow, upgradeRuns)
+	errs := make([]error, most*len(rows))
 	var measuring sync.WaitGroup
-	for number := range b.perRow {
+	for number := range most {
 		for i, r := range slices.Backward(rows) { // the longest first
 			if !slices.Contains(r.missing(saved, b.perRow), number) || ctx.Err() != nil {
 				continue
@@ -76,9 +77,9 @@ func comparisons() []comparison {
 		rollouts("an upgrade whose pull takes 30 s", took, slowPull),
 		rollouts("a bad template, reverted after 60 s", nil, lookup.Where(headline, day.harmful)...),
 	}
-	for pair := range slices.Chunk(on(nodeUpgrade)[0].rows(), 2) {
+	for pair := range slices.Chunk(drains[0].rows(), 2) {
 		name := "a node upgrade, with " + string(pair[0].method.Probe)
-		list = append(list, comparison{name, pair[:1], pair[1:], func(r run) float64 { return r.LastEviction }})
+		list = append(list, comparison{name, pair[:1], pair[1:], lastEviction})
 	}
 	return list
 }
@@ -104,4 +105,5 @@ func headlineTable(all runs) string {
 }
 
 func withoutWrites(r run) float64 { return r.WithoutWrites }
+func lastEviction(r run) float64  { return r.LastEviction }
 func memberDown(r run) float64    { return r.MemberDown }

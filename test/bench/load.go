@@ -18,7 +18,7 @@ func (d day) prepare(o *upgrade.Options) {
 	switch d {
 	case skippedMinor:
 		o.Version = olderVersion
-	case nodeUpgrade:
+	case nodeUpgrade, pausedDrain:
 		o.Modify = func(s *appsv1.StatefulSet) {
 			etcdset.OnePodPerNode(s)
 			etcdset.ToImage(slowEtcd)(&s.Spec.Template)

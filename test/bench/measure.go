@@ -62,7 +62,7 @@ func (b *bench) measure(ctx context.Context) error {
 	b.rolling = make(chan struct{}, rolloutsAtOnce)
 	errs := []error{b.measureHeadline(ctx, open)}
 	for i, group := range groups(open) {
-		if len(group) > 0 && group[0].day == nodeUpgrade {
+		if len(group) > 0 && group[0].day.drains() {
 			if err := b.prepareDrains(ctx); err != nil {
 				return errors.Join(append(errs, fmt.Errorf("prepare the drains: %w", err))...)
 			}
@@ -94,7 +94,7 @@ func groups(rows []row) (alone [][]row) {
 	for _, r := range rows {
 		switch {
 		case r.day.inHeadline():
-		case r.day == nodeUpgrade:
+		case r.day.drains():
 			drains = append(drains, []row{r})
 		case r.day == lateNode:
 			nodes = append(nodes, r)
@@ -205,7 +205,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
-		MemberDown: seconds(m.Report.MemberDown), PeerDown: seconds(m.Report.PeerDown), LastEviction: seconds(m.LastEviction)}
+		MemberDown: seconds(m.Report.MemberDown), PeerDown: seconds(m.Report.PeerDown), LastEviction: seconds(m.LastEviction), Rounds: m.Rounds}
 	if len(m.Report.Replaced) > 0 {
 		r.FirstStop = seconds(m.Report.Replaced[0].Deleted.Sub(m.Began))
 	}

@@ -28,6 +28,7 @@ const (
 	healthyUpgrade day = "a healthy upgrade"
 
 	nodeUpgrade day = "three nodes are drained at once"
+	pausedDrain day = "three nodes are drained with pauses of 60 s"
 
 	muchData    day = "2 GB of data, 200 writes a second"
 	leaderMoves day = "30 leader moves"
@@ -49,6 +50,8 @@ func on(days ...day) (list []scenario) {
 // bad says whether the rollout must not go on.
 func (d day) bad() bool { return d == cutOff || d == crashes }
 
+func (d day) drains() bool { return d == nodeUpgrade || d == pausedDrain }
+
 // slow says whether the cluster is healthy, but each new pod has to wait before it can start.
 func (d day) slow() bool { return d == slowPull || d == lateNode }
 
@@ -63,7 +66,9 @@ func (s scenario) String() string {
 }
 
 // scenarios are in the order of the table.
-var scenarios = slices.Concat(on(healthy), []scenario{{healthy, dnscache.AddOn}}, on(cutOff, crashes, lateNode, leaderMoves, muchData, nodeUpgrade), on(headline...))
+var scenarios = slices.Concat(on(healthy), []scenario{{healthy, dnscache.AddOn}}, on(cutOff, crashes, lateNode, leaderMoves, muchData), drains, on(headline...))
+
+var drains = []scenario{{nodeUpgrade, dnscache.CoreDNS}, {nodeUpgrade, dnscache.AddOn}, {pausedDrain, dnscache.CoreDNS}}
 
 // row is a row of the table.
 type row struct {
@@ -105,7 +110,7 @@ func (s scenario) rows() []row {
 		return []row{{s, tuned}, {s, byDefault}}
 	case crashes:
 		return []row{{s, upgrade.Tuned}, {s, byDefault}}
-	case nodeUpgrade:
+	case nodeUpgrade, pausedDrain:
 		return drainRows(s)
 	case lateNode:
 		return []row{{s, unrehearsed}, {s, rehearsed}}
@@ -122,9 +127,15 @@ func allRows(condition func(row) bool) (rows []row) {
 	return slices.DeleteFunc(rows, func(r row) bool { return !condition(r) })
 }
 
+// upgradeRuns is the least number of healthy upgrades, whose durations vary by as much as their target allows.
+const upgradeRuns = 5
+
 // missing returns the numbers of the runs that the row still needs. Outside the headline, only a healthy cluster has several.
 func (r row) missing(saved runs, perRow int) (numbers []int) {
-	if r.day != healthy && !r.day.inHeadline() {
+	switch {
+	case r.day == healthyUpgrade:
+		perRow = max(perRow, upgradeRuns)
+	case r.day != healthy && !r.day.inHeadline():
 		perRow = min(perRow, 1)
 	}
 	for number := range perRow {

@@ -37,6 +37,7 @@ type run struct {
 
 	FirstStop      float64      `json:",omitempty"` // until the first pod was deleted
 	LastEviction   float64      `json:",omitempty"` // of a drain
+	Rounds         int          `json:",omitempty"` // of one with pauses
 	WithoutWrites  float64      `json:",omitempty"`
 	Serial, Recipe upgrade.Felt `json:",omitzero"`
 	Recovery

@@ -68,9 +68,8 @@ func (b *bench) measureRollout(ctx context.Context, c *upgrade.Cluster, d day, r
 		return b.measureSlowPull(ctx, c, r)
 	case lateNode:
 		return b.measureLateNodes(ctx, c, r)
-	case nodeUpgrade:
-		r.Drain = b.drainAtOnce
-		return c.Measure(ctx, r)
+	case nodeUpgrade, pausedDrain:
+		return b.measureDrain(ctx, c, d, r)
 	case leaderMoves:
 		return c.MeasureLeaderMoves(ctx, movesInRow, r.WritesPerSecond)
 	case healthyUpgrade, muchData:

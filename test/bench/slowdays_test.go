@@ -16,7 +16,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
+	"k8s.io/client-go/rest"
 
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
@@ -34,7 +36,7 @@ func TestEachRowHasASavedRun(t *testing.T) {
 // pair returns the two runs of a slow day.
 func pair(d day, native, ours float64) runs {
 	s := scenario{d, dnscache.CoreDNS}
-	return runs{{Row: s.rows()[0].String(), MemberDown: native + 21, PeerDown: native, Replaced: 3, Took: 170},
+	return runs{{Row: s.rows()[0].String(), MemberDown: native + 21, PeerDown: native, Replaced: 3, Took: 200},
 		{Row: s.rows()[1].String(), MemberDown: ours + 21, PeerDown: ours, Replaced: 3, Took: 180}}
 }
 
@@ -43,41 +45,72 @@ func TestOnASlowDayAMemberMayBeDownForAQuarterOfTheNativeTime(t *testing.T) {
 		if err := missedTargets(pair(d, 100, 25)); err != nil {
 			t.Error(err)
 		}
-		checkContains(t, fmt.Sprint(missedTargets(pair(d, 100, 25.1))), string(d), "down 0.251 times as long")
+		checkContains(t, fmt.Sprint(missedTargets(pair(d, 100, 25.1))), string(d), "0.251 times the native seconds with a member down")
 		if missedTargets(pair(d, 0, 0)) == nil {
 			t.Error("a measurement that saw no restart meets the target")
 		}
 	}
 }
 
-func TestBothDurationsIncludeTheLastThirtySeconds(t *testing.T) {
-	for d, allowed := range map[day]float64{healthyUpgrade: 230, slowPull: 180} {
+func TestDurationsAreComparedInPlainSeconds(t *testing.T) {
+	for d, allowed := range map[day]float64{healthyUpgrade: 220, slowPull: 180} {
 		both := pair(d, 100, 10)
-		both[1].Took, both[1].FirstStop = allowed, 40
+		both[1].Took = allowed
 		if err := missedTargets(both); err != nil {
 			t.Error(err)
 		}
 		both[1].Took++
-		checkContains(t, fmt.Sprint(missedTargets(both)), string(d), "the rollout took")
+		checkContains(t, fmt.Sprint(missedTargets(both)), string(d), "seconds from the apply")
 	}
 }
 
-func TestWithEqualWaitsAHealthyUpgradeMayTakeThreePercentLonger(t *testing.T) {
-	both := pair(healthyUpgrade, 10, 10)
-	both[0].Took, both[0].FirstStop = 166, 1 // 200 with the waits
-	both[1].Took, both[1].FirstStop = 213, 7
-	if err := missedTargets(both); err != nil {
-		t.Error(err)
+func TestANodeUpgradeMayTakeTwelvePercentLongerAndNoFurtherRound(t *testing.T) {
+	for _, s := range drains {
+		rows := s.rows()[len(s.rows())-2:]
+		both := runs{{Row: rows[0].String(), LastEviction: 100, Rounds: 3}, {Row: rows[1].String(), LastEviction: 112, Rounds: 3}}
+		if err := missedTargets(both); err != nil {
+			t.Error(err)
+		}
+		both[1].LastEviction, both[1].Rounds = 113, 4
+		checkContains(t, fmt.Sprint(missedTargets(both)), s.String())
 	}
-	both[1].Took++
-	checkContains(t, table(both), "with equal waits | 200 | 207 |", "with equal waits, the rollout took 1.035 times")
+}
+
+func TestThePausingDrainerAsksOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, requests := time.Now(), 0
+		client, err := kubernetes.NewForConfig(&rest.Config{Host: "api", Transport: answering(func(w *httptest.ResponseRecorder, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if r.Method == http.MethodGet {
+				_, _ = w.WriteString(`{"items":[{"metadata":{"namespace":"db","name":"etcd-0","ownerReferences":[{"kind":"StatefulSet","controller":true}]}}]}`)
+			} else if requests++; requests < 3 {
+				w.Header().Set("Retry-After", "10")
+				w.WriteHeader(http.StatusTooManyRequests)
+			}
+		})})
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := pausingDrainer{client: client}
+		if err := d.drain(t.Context(), "node"); err != nil || d.rounds != 3 || time.Since(began) != 2*time.Minute {
+			t.Errorf("%d rounds in %s: %v", d.rounds, time.Since(began), err)
+		}
+	})
+}
+
+type answering func(*httptest.ResponseRecorder, *http.Request)
+
+func (a answering) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	a(w, r)
+	return w.Result(), nil
 }
 
 func TestTheTablesHideNoMachineNoMissingRunAndNoMissedTarget(t *testing.T) {
 	all := pair(slowPull, 100, 30)
 	all[0].Machine, all[1].Machine = "first", "second"
-	checkContains(t, table(all), "native side | 200 | 180 | 0.90 | 0.90 |", "graceful stop | 100 | 30 | 0.30 | 0.25 |",
-		"| 170 / **180** |", "ran on: first; and second.",
+	checkContains(t, table(all), "to the end | 200 | 180 | 0.90 | 0.90 |", "graceful stop | 100 | 30 | 0.30 | 0.25 |",
+		"| 200 / **180** |", "ran on: first; and second.",
 		"No run is saved for: "+string(lateNode), "- missed target: "+string(slowPull))
 }
 

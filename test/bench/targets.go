@@ -18,15 +18,36 @@ const (
 // leaves out etcd's graceful stop, which no method can shorten.
 const maxDownRatio = 0.25
 
-// maxSettledRatio has the targets for the duration with the recommended installation.
-var maxSettledRatio = map[day]float64{healthyUpgrade: 1.15, slowPull: 0.9}
+// race is a median of the default installation that has a target, as a multiple of the native one. Neither side gets an
+// allowance.
+type race struct {
+	scenario
+	what   string
+	value  func(run) float64
+	target float64
+}
 
-// maxEqualRatio is the target for a healthy upgrade in which both sides wait equally.
-const maxEqualRatio = 1.03
+var races = []race{
+	{on(healthyUpgrade)[0], "seconds from the apply to the end", took, 1.10},
+	{on(slowPull)[0], "seconds from the apply to the end", took, 0.9},
+	{on(slowPull)[0], whileDown, peerDown, maxDownRatio},
+	{on(lateNode)[0], whileDown, peerDown, maxDownRatio},
+	{drains[0], "seconds until the last eviction", lastEviction, 1.12},
+	{drains[1], "seconds until the last eviction", lastEviction, 1.12},
+	{drains[2], "rounds of requests", func(r run) float64 { return float64(r.Rounds) }, 1},
+}
 
-// equalWaits is what etcdroll waits after its first stop, and the native update does not, in seconds: the cool-down of
-// the last pod, and the pause after the one leader move in that time.
-const equalWaits = 30 + 5
+const whileDown = "seconds with a member down, without its graceful stop"
+
+// medians are those of the scenario's last two rows. For a drain, these have the probe.
+func (r race) medians(all runs) (native, ours float64, measured bool) {
+	rows := r.rows()
+	ofNative, ofOurs := all.of(rows[len(rows)-2]), all.of(rows[len(rows)-1])
+	if len(ofNative) == 0 || len(ofOurs) == 0 {
+		return 0, 0, false
+	}
+	return ofNative.median(r.value), ofOurs.median(r.value), true
+}
 
 // maxRecipeWrite is the target for a client with the recipe of the manual, in seconds.
 const maxRecipeWrite = 0.25
@@ -54,7 +75,8 @@ func missedTargets(all runs) error {
 		check(r.Replaced == 0 && r.MemberDown == 0, "%s: a member was down for %.1f s, and %d pods were replaced", r.Row, r.MemberDown, r.Replaced)
 		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
 	}
-	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day == nodeUpgrade })...) {
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day.drains() })...) {
+		check(r.LostLeases == 0, "%s: %d lost leases", r.Row, r.LostLeases)
 		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
 		check(r.Elections == 0, "%s: %d unplanned elections", r.Row, r.Elections)
 		check(r.LastEviction <= maxLastEviction.Seconds(), "%s: the last eviction came after %.0f s", r.Row, r.LastEviction)
@@ -72,54 +94,15 @@ func missedTargets(all runs) error {
 	for _, ratio := range durationRatios(all) {
 		check(ratio <= maxDurationRatio, "%s took %.3f times as long as the %s", fastest, ratio, upgrade.Tuned)
 	}
-	for _, s := range scenarios {
-		if ratio, measured := downRatio(all, s); measured {
-			check(ratio <= maxDownRatio, "%s: a member was down %.3f times as long as in the %s", s, ratio, peer)
+	for _, r := range races {
+		if native, ours, measured := r.medians(all); measured {
+			check(ours/native <= r.target, "%s: %.3f times the native %s", r.scenario, ours/native, r.what)
 		}
-		if ratio, measured := settledRatio(all, s); measured {
-			check(ratio <= maxSettledRatio[s.day], "%s: the rollout took %.3f times as long as the %s", s, ratio, peer)
-		}
-	}
-	if native, ours := withEqualWaits(all); native > 0 {
-		check(ours/native <= maxEqualRatio, "%s: with equal waits, the rollout took %.3f times as long as the %s", healthyUpgrade, ours/native, peer)
 	}
 	return errors.Join(missed...)
 }
 
-// withEqualWaits returns the median durations of a healthy upgrade from the first stop on, or zeros. That leaves out the
-// first rehearsal, which the native update does not have.
-func withEqualWaits(all runs) (native, ours float64) {
-	rows := on(healthyUpgrade)[0].rows()
-	if len(all.of(rows[0])) == 0 || len(all.of(rows[1])) == 0 {
-		return 0, 0
-	}
-	sinceFirstStop := func(r run) float64 { return r.Took - r.FirstStop }
-	return all.of(rows[0]).median(sinceFirstStop) + equalWaits, all.of(rows[1]).median(sinceFirstStop)
-}
-
-// downRatio divides etcdroll's time with a member down by the native update's, on a slow day.
-func downRatio(all runs, s scenario) (ratio float64, measured bool) {
-	if !s.day.slow() {
-		return 0, false
-	}
-	native, ours := all.of(s.rows()[0]), all.of(s.rows()[1])
-	if len(ours) == 0 || len(native) == 0 {
-		return 0, false
-	}
-	return ours.median(peerDown) / native.median(peerDown), true
-}
-
 func peerDown(r run) float64 { return r.PeerDown }
-
-// settledRatio divides the median durations, both until the last pod has been Ready for 30 seconds. etcdroll's run ends
-// after that cool-down, and the native one before its minReadySeconds.
-func settledRatio(all runs, s scenario) (ratio float64, measured bool) {
-	native, ours := all.of(row{s, peer}), all.of(row{s, installed})
-	if maxSettledRatio[s.day] == 0 || len(ours) == 0 || len(native) == 0 {
-		return 0, false
-	}
-	return ours.median(took) / (native.median(took) + float64(peer.MinReady)), true
-}
 
 // recommended returns the runs with the recommended template on a healthy cluster.
 func recommended(all runs) runs {

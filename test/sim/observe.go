@@ -79,6 +79,7 @@ func (w *world) observe(f *rollFn) {
 	o.Budget = snapshot.Budget{Read: snapshot.Yes}
 	o.Template = snapshot.Template{Data: snapshot.Persistent, Grace: gracePeriod, Version: "3.6.16"}
 	o.Template.Placement = revisionName(s.template) // each template may cure a pod that fits no node
+	o.Template.Parts = snapshot.Parts{Nodes: o.Template.Placement, Rest: o.Template.Placement}
 	if f.upToDate {
 		w.condition.changeObjects(o)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 // Placement is a digest of the fields that decide on which nodes a pod can run. Records keep it, so a template must keep
@@ -35,6 +37,18 @@ func Placement(spec *corev1.PodSpec) string {
 			fields = append(fields, v.VolumeSource)
 		}
 	}
+	return digestOfFields(fields...)
+}
+
+// PartsOf tells a template that only chooses other nodes from one that changes more. Records keep these digests too.
+func PartsOf(template corev1.PodTemplateSpec) snapshot.Parts {
+	spec := &template.Spec
+	nodes := digestOfFields(spec.NodeSelector, spec.Affinity, spec.Tolerations, spec.TopologySpreadConstraints)
+	spec.NodeSelector, spec.Affinity, spec.Tolerations, spec.TopologySpreadConstraints = nil, nil, nil, nil
+	return snapshot.Parts{Nodes: nodes, Rest: digestOfFields(template)}
+}
+
+func digestOfFields(fields ...any) string {
 	sum := sha256.Sum256([]byte(asJSON(fields)))
 	return hex.EncodeToString(sum[:6])
 }

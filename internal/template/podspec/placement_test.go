@@ -1,10 +1,13 @@
 package podspec
 
 import (
+	"reflect"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/etcdroll/etcdroll/internal/snapshot"
 )
 
 func TestOnlyWhatTheSchedulerReadsChangesThePlacement(t *testing.T) {
@@ -30,6 +33,39 @@ func TestOnlyWhatTheSchedulerReadsChangesThePlacement(t *testing.T) {
 	} {
 		if got := placement(text) != placement(etcd); got != changes {
 			t.Errorf("%s: changes the placement: %t", text, got)
+		}
+	}
+}
+
+func TestOnlyTheChoiceOfNodesLeavesTheRestOfATemplate(t *testing.T) {
+	partsOf := func(text string) snapshot.Parts {
+		var template corev1.PodTemplateSpec
+		if err := yaml.UnmarshalStrict([]byte(text), &template); err != nil {
+			t.Fatal(err)
+		}
+		before := template.DeepCopy()
+		parts := PartsOf(template)
+		if !reflect.DeepEqual(&template, before) {
+			t.Errorf("%s was changed", text)
+		}
+		return parts
+	}
+	empty := partsOf("spec: {}")
+	for text, choosesNodes := range map[string]bool{
+		"spec: {nodeSelector: {pool: etcd}}":                       true,
+		"spec: {affinity: {podAntiAffinity: {}}}":                  true,
+		"spec: {tolerations: [{key: dedicated}]}":                  true,
+		"spec: {topologySpreadConstraints: [{topologyKey: zone}]}": true,
+		"spec: {containers: [{image: new}]}":                       false,
+		"spec: {containers: [{args: [-x]}]}":                       false,
+		"spec: {containers: [{env: [{name: A}]}]}":                 false,
+		"spec: {containers: [{resources: {limits: {cpu: 1}}}]}":    false,
+		"spec: {priorityClassName: high}":                          false,
+		"metadata: {annotations: {checksum: a}}":                   false,
+		"metadata: {labels: {version: a}}":                         false,
+	} {
+		if got := partsOf(text); (got.Nodes != empty.Nodes) != choosesNodes || (got.Rest == empty.Rest) != choosesNodes {
+			t.Errorf("%s: %+v beside %+v", text, got, empty)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
@@ -34,9 +35,28 @@ func probation(running, successor podspec.Member, pods []*corev1.Pod) (longest t
 			continue
 		}
 		each := time.Duration(max(cmp.Or(p.PeriodSeconds, 10), p.TimeoutSeconds))
-		longest = max(longest, (time.Duration(p.InitialDelaySeconds)+each*time.Duration(cmp.Or(p.FailureThreshold, 3)+1))*time.Second)
+		fails := (time.Duration(p.InitialDelaySeconds) + each*time.Duration(cmp.Or(p.FailureThreshold, 3)+1)) * time.Second
+		longest = max(longest, fails+stopTime(successor, c))
 	}
 	return longest
+}
+
+// etcdStopsWithin covers the 7 seconds for which etcd lets open requests finish, and the kubelet's report of its end.
+const etcdStopsWithin = 10 * time.Second
+
+// stopTime is how long the container may stay Ready after its liveness probe has failed. Only etcd and a sleep are known
+// to end before the grace period does.
+func stopTime(m podspec.Member, c *corev1.Container) time.Duration {
+	seconds := cmp.Or(c.LivenessProbe.TerminationGracePeriodSeconds, m.Set.Spec.Template.Spec.TerminationGracePeriodSeconds)
+	grace := time.Duration(ptr.Deref(seconds, corev1.DefaultTerminationGracePeriodSeconds)) * time.Second
+	switch hook := ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop; {
+	case m.Etcd.Container == nil || m.Etcd.Container.Name != c.Name:
+	case hook == nil:
+		return min(grace, etcdStopsWithin)
+	case hook.Sleep != nil:
+		return min(grace, time.Duration(hook.Sleep.Seconds)*time.Second+etcdStopsWithin)
+	}
+	return grace
 }
 
 // hasMovedTag says that the pods run different images in this container, whatever their specs say. The first new pod

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -25,6 +26,7 @@ type Getter func(ctx context.Context, namespace, name string) (*corev1.Persisten
 func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*corev1.Pod) (snapshot.Claims, error) {
 	found := snapshot.Claims{
 		Read: snapshot.Yes, Deleted: make([]snapshot.DeletedClaim, len(pods)), Further: make([][]snapshot.DeletedClaim, len(pods)),
+		Newest: make([]time.Time, len(pods)),
 	}
 	errs := make([]error, len(pods))
 	var all sync.WaitGroup
@@ -35,6 +37,9 @@ func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*core
 				var list []snapshot.DeletedClaim
 				if list, errs[i] = deleted(ctx, get, pod.Namespace, names); len(list) > 0 {
 					found.Deleted[i], found.Further[i] = list[0], list[1:]
+				}
+				if pod.Spec.NodeName == "" && errs[i] == nil {
+					found.Newest[i], errs[i] = newestBound(ctx, get, pod)
 				}
 			})
 		}
@@ -58,6 +63,26 @@ func deleted(ctx context.Context, get Getter, namespace string, names []string) 
 		}
 	}
 	return list, failure
+}
+
+// newestBound is zero unless the pod has claims, and all are Bound and stay.
+func newestBound(ctx context.Context, get Getter, pod *corev1.Pod) (newest time.Time, _ error) {
+	for _, v := range pod.Spec.Volumes {
+		if v.PersistentVolumeClaim == nil {
+			continue
+		}
+		switch claim, err := get(ctx, pod.Namespace, v.PersistentVolumeClaim.ClaimName); {
+		case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+			return time.Time{}, nil
+		case err != nil:
+			return time.Time{}, fmt.Errorf("get persistentvolumeclaim %s/%s: %w", pod.Namespace, v.PersistentVolumeClaim.ClaimName, err)
+		case claim.Status.Phase != corev1.ClaimBound, claim.DeletionTimestamp != nil:
+			return time.Time{}, nil
+		case claim.CreationTimestamp.After(newest):
+			newest = claim.CreationTimestamp.Time
+		}
+	}
+	return newest, nil
 }
 
 // withData names the claims with the database or the WAL. If the pod itself does not show where these are, it names all

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -61,6 +62,33 @@ func TestAClaimThatCannotBeReadIsNotTakenForSound(t *testing.T) {
 		set, pods := withThreeClaims(corev1.Container{Args: []string{"--data-dir=/data/etcd"}})
 		if found, err := Read(t.Context(), get, set, pods); found.Read != snapshot.No || (err != nil) != isError {
 			t.Errorf("%v: %+v, %v", failure, found, err)
+		}
+	}
+}
+
+func TestAPodWithoutANodeHasTheAgeOfItsClaimsOnlyIfAllAreBound(t *testing.T) {
+	old := metav1.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	newer := metav1.NewTime(old.Add(time.Hour))
+	bound := corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound}
+	for name, c := range map[string]struct {
+		backup corev1.PersistentVolumeClaim
+		err    error
+		want   time.Time
+	}{
+		"it is newer": {backup: corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: newer}, Status: bound}, want: newer.Time},
+		"Pending":     {backup: corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: old}}},
+		"deleted":     {backup: corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: old, DeletionTimestamp: &newer}, Status: bound}},
+		"gone":        {err: apierrors.NewNotFound(corev1.Resource("persistentvolumeclaims"), "backup")},
+	} {
+		get := func(_ context.Context, _, name string) (*corev1.PersistentVolumeClaim, error) {
+			if name == "backup-etcd-0" {
+				return &c.backup, c.err
+			}
+			return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: old}, Status: bound}, nil
+		}
+		set, pods := withThreeClaims(corev1.Container{Args: []string{"--data-dir=/data/etcd"}})
+		if found, err := Read(t.Context(), get, set, pods); err != nil || !found.Newest[0].Equal(c.want) {
+			t.Errorf("%s: %v, %v", name, found.Newest, err)
 		}
 	}
 }

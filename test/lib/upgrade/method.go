@@ -54,10 +54,10 @@ func (m Method) String() string {
 	case probe != "":
 		m.Probe = ""
 		return m.String() + ", " + string(probe)
-	case m.Budget:
-		return "a budget alone"
 	case m.Defaults:
 		return "etcdroll"
+	case m.Budget:
+		return "a budget alone"
 	case m.LocalProbe:
 		m.LocalProbe = false
 		return m.String() + ", weaker probe"

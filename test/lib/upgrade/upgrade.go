@@ -75,6 +75,8 @@ type Result struct {
 	Took time.Duration
 	// LastEviction is the time until a drain has evicted all members.
 	LastEviction time.Duration
+	// Rounds is how often a drain with pauses has asked for the last pod.
+	Rounds int
 
 	Writes writer.Stats
 	Worst  string // the kind of client with the longest pause

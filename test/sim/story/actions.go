@@ -104,10 +104,14 @@ func listActions() (list []action) {
 }
 
 func (w *world) applyNew(change func(*template)) {
-	t := w.templates[w.update]
+	before := w.templates[w.update]
+	t := before
 	t.flaw = flawless
 	change(&t)
 	w.newest++
+	if before.placement == t.placement || t.placedAt(before.placement) != before {
+		t.content = w.newest
+	}
 	w.templates[w.newest] = t
 	w.apply(w.newest)
 }

@@ -51,6 +51,7 @@ type config struct {
 	rights                   rights
 	features                 feature
 	noBudget                 bool // only etcdroll's side lacks the PodDisruptionBudget
+	shortDNSCache            bool // the cluster's DNS says that it caches for 5 seconds; otherwise etcdroll assumes 30
 
 	startTime, rehearsalTime seconds // how long each takes; 0 is the usual time
 	punctual                 bool    // the trigger and the webhook keep their real pace, for stories in which seconds count
@@ -89,6 +90,9 @@ func (c config) String() string {
 	if c.noBudget {
 		words = append(words, "no-budget")
 	}
+	if c.shortDNSCache {
+		words = append(words, "short-dns")
+	}
 	if c.punctual {
 		words = append(words, "punctual")
 	}
@@ -119,6 +123,8 @@ func parseConfig(text string) (c config, err error) {
 			c.five = true
 		case word == "no-budget":
 			c.noBudget = true
+		case word == "short-dns":
+			c.shortDNSCache = true
 		case word == "punctual":
 			c.punctual = true
 		case name == "start" && notNumber == nil:

@@ -1,10 +1,13 @@
 package story
 
 import (
+	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/test/lib/measure"
 	"github.com/etcdroll/etcdroll/test/lib/slice"
 )
 
@@ -92,12 +95,40 @@ func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
 	if d := r.deadlines[installedByDefault]; 3*d.ours > d.twin {
 		t.Errorf("by default, deadlines may cost a third of a budget's losses: %+v", d)
 	}
+	if d := r.deadlines[heldByAPerson]; 3*d.ours > d.twin || d.onlyOursOfThree > 0 {
+		t.Errorf("beside a held template, deadlines may cost a third of a budget's losses, and three members nothing more: %+v", d)
+	}
 	outage := walkAll(t, slice.Slice{}, pick(testing.Short(), 75, 1000), drainWalk{withOutage: true}.tell)
 	if outage.unaidedEvictions == 0 {
 		t.Error("the stories reach no eviction without the function")
 	}
 	if *update && !testing.Short() {
 		writeDeadlines(t, r, outage)
+	}
+}
+
+// shortestFatalStart is the time in which a member starts, from which on the deletion of an EKS node group costs the quorum.
+func shortestFatalStart(five bool) (ours, twin seconds) {
+	for start := seconds(5); ours == 0 || twin == 0; start += 5 {
+		for _, leader := range leaders {
+			c := config{parallel: true, five: five, punctual: true, startTime: start, shortDNSCache: true}.byDefault()
+			s := continued(newStory(c), "%s +400s eks-deletion-0 +420s", leader)
+			ours, twin = cmp.Or(ours, pick(s.ours.lostQuorum, start, 0)), cmp.Or(twin, pick(s.twin.lostQuorum, start, 0))
+		}
+	}
+	return ours, twin
+}
+
+func TestTheManualHasTheShortestStartThatEKSDoesNotWaitFor(t *testing.T) {
+	table := "| members | with etcdroll | with a budget alone |\n|---|---|---|\n"
+	for _, five := range []bool{false, true} {
+		ours, twin := shortestFatalStart(five)
+		if table += fmt.Sprintf("| %d | %d s | %d s |\n", pick(five, 5, 3), ours, twin); !five && ours < twin {
+			t.Errorf("three members lose the quorum with starts of %d s, and beside a budget only with %d s", ours, twin)
+		}
+	}
+	if err := measure.CheckFigures("../../../docs/evidence.md", "fatal starts", table, *update); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -75,7 +75,7 @@ var Exceptions = []Exception{
 	},
 	{
 		"a passing fault looks like a lasting one", respectsWaits,
-		"Nothing shows that it will end: etcd runs for five minutes without serving, or no pod can be created for as long, " +
+		"Nothing shows that it will end: etcd runs for five minutes without serving, or no pod can be created for as long or since before the last template, " +
 			"or a pod has no node for as long and the change concerns its placement. Or a member has no peers or gives no " +
 			"answer, while its pod has been unready for a minute or its template was given up. P8 still holds.",
 		func(w *world, i int) bool {
@@ -202,7 +202,7 @@ func (w *world) looksLasting(i int) bool {
 	givenUp := p.revision != w.finished || w.update < w.finished
 	switch {
 	case !p.exists:
-		return w.during(w.noPods) && w.now-w.noPods.from >= 5*minute
+		return w.during(w.noPods) && (w.now-w.noPods.from >= 5*minute || w.update != w.fates[i].newestThen)
 	case w.now < p.scheduled:
 		return w.movesPod(i) && w.now-p.created >= 5*minute
 	case w.now < p.starts:

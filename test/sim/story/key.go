@@ -123,7 +123,7 @@ func (h *hasher) etcdroll(w *world) {
 // field keeps states apart.
 var ignored = func() map[reflect.Type][]bool {
 	names := strings.Fields(`Seq FirstSeq Generation FirstTerm Term LeaderMoves UnplannedElections WorstLag History Stops
-		Name HaltMessage Reported Placements Rehearsals Ready Finished Elections FirstPassed Repeats ID`)
+		Name HaltMessage Reported Placements Parts Rehearsals Ready Finished Elections FirstPassed Repeats ID`)
 	byType := map[reflect.Type][]bool{}
 	var visit func(t reflect.Type)
 	visit = func(t reflect.Type) {

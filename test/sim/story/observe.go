@@ -116,7 +116,7 @@ func (w *world) observeTemplate(revision int) snapshot.Template {
 	t := w.templates[revision]
 	return snapshot.Template{
 		Data: snapshot.Persistent, Grace: gracePeriod, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
-		Placement: strconv.Itoa(t.placement),
+		Placement: strconv.Itoa(t.placement), Parts: snapshot.Parts{Nodes: strconv.Itoa(t.placement), Rest: strconv.Itoa(t.content)},
 	}
 }
 
@@ -150,6 +150,7 @@ func (w *world) maySetRevision() bool { return w.rights != noRights && !w.onDele
 func (w *world) askMembers(o *roll.Observed) {
 	const index = 1000 // nobody writes, so nobody lags
 	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, snapshot.No, snapshot.Unknown, make([]snapshot.Member, w.replicas)
+	o.DNS.CacheTime = pick(w.shortDNSCache, 5*time.Second, 0)
 	o.Budget = snapshot.Budget{Read: snapshot.Yes, Found: !w.noBudget, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
 	if w.losesReading {
 		w.losesReading = false

@@ -86,6 +86,7 @@ type oracle struct {
 type fate struct {
 	revision    int // of the pod before it; 0 if scaling adds it
 	by          cause
+	newestThen  int    // the last template when that pod stopped
 	innocent    string // why that pod needed no repair; "" if it did
 	ambiguous   bool   // it had a passing fault that nobody can tell from a lasting one
 	goneAt      seconds
@@ -93,7 +94,9 @@ type fate struct {
 	barrier     string // what had to be waited for when it stopped
 	waking      bool   // the StatefulSet comes back from 0 replicas
 	wokeStale   bool   // the present pod woke with an old template
-	rehearsed   int    // the revision whose rehearsal has passed
+	// followsEviction says that no member has run at this index since an eviction that etcdroll has allowed.
+	followsEviction bool
+	rehearsed       int // the revision whose rehearsal has passed
 }
 
 // trackRecord is what is known about a revision.
@@ -150,14 +153,15 @@ func (w *world) stranded(i int) bool {
 // barrier says what the pod must wait for before it gets the new template; "" if nothing.
 func (w *world) barrier(i int) string {
 	moves := w.stranded(i) && !w.upgrades(w.slots[i].revision)
+	onlyMoves := moves && w.templateOf(i).content == w.templates[w.update].content
 	switch {
-	case w.paused:
+	case w.paused && !(onlyMoves && w.fates[i].followsEviction):
 		return "a pause"
-	case w.has(approval) && w.approved != w.update:
+	case w.has(approval) && w.approved != w.update && !onlyMoves:
 		return "the approval"
 	case w.windowOrHold(i) != "" && !moves:
 		return w.windowOrHold(i)
-	case w.heldAsLast(i) && !w.alarm:
+	case w.heldAsLast(i) && !w.alarm && !onlyMoves:
 		return "the last member's hold"
 	case w.has(rehearsal) && w.fates[i].rehearsed != w.update:
 		return "the rehearsal"
@@ -220,6 +224,8 @@ func (w *world) judgeStop(i int, by cause) {
 	f := &w.fates[i]
 	f.ambiguous = w.looksLasting(i)
 	f.revision, f.by, f.innocent, f.barrier = w.slots[i].revision, by, w.innocence(i), w.barrier(i)
+	f.newestThen = w.update
+	f.followsEviction = by == byEviction || f.followsEviction && !w.slots[i].hasRun
 	f.revision, f.wokeStale = pick(by == byScaling, 0, f.revision), false
 	w.work.restarts += pick(by >= byUnlock, 1, 0)
 }
@@ -240,7 +246,7 @@ func (w *world) judgeCreation(i, revision int) {
 	if updates && f.innocent != "" && (!w.onDelete || f.by == byDelete) {
 		w.judgeUpdate(i)
 	}
-	w.fates[i] = fate{wokeStale: stale, startedByUs: f.by >= byUnlock}
+	w.fates[i] = fate{wokeStale: stale, startedByUs: f.by >= byUnlock, followsEviction: f.followsEviction}
 }
 
 // judgeUpdate is about a pod that needed no repair, and gets the new template.

@@ -178,8 +178,10 @@ var withheld = []struct {
 	words    string
 	features feature
 }{
-	{"apply-placement", approval},
-	{"pause apply-placement", 0},
+	{"apply-good apply-placement", approval},
+	{"pause apply-good apply-placement", 0},
+	{"apply-placement-minor", approval},
+	{"pause apply-placement-minor", 0},
 	{"apply-placement-minor", window},
 	{"jobs-fail apply-placement-minor", hookBefore},
 	{"apply-placement-conflicting", 0},
@@ -212,6 +214,23 @@ func TestNoDrainHastensATemplateThatIsHeldBackOrRefused(t *testing.T) {
 	}
 }
 
+func TestAHeldTemplateForANewPoolCostsAThirdOfABudgetsLosses(t *testing.T) {
+	for hold, features := range map[string]feature{"pause ": 0, "": approval} {
+		r := newReport()
+		for seed := range uint64(pick(testing.Short(), 12, 200)) {
+			random := rand.New(rand.NewPCG(seed, 3))
+			c := config{parallel: true, five: random.IntN(4) == 0, punctual: true, startTime: oneOf[seconds](random, 5, 15, 30, 45), features: features}
+			pair, first := []string{hold + "apply-placement", fmt.Sprintf("%s-pool-%d", oneOf(random, "drain", "eks-deletion"), random.IntN(3))}, random.IntN(2)
+			s := continued(newStory(c.byDefault()), "%s +400s %s +%ds %s +420s", oneOf(random, leaders...), pair[first], random.IntN(60), pair[1-first])
+			r.add(s.String(), &s)
+		}
+		judge(t, r)
+		if r.twinLost == 0 || 3*r.lostQuorum > r.twinLost || r.deadlines[heldByAPerson].onlyOursOfThree > 0 {
+			t.Errorf("%q: %s", hold, r)
+		}
+	}
+}
+
 func TestAHoldThatBeginsDuringADrainKeepsTheTemplateFromThePodsOnThePool(t *testing.T) {
 	random := rand.New(rand.NewPCG(0, 0))
 	for _, c := range poolConfigs(promisedStart) {
@@ -230,7 +249,7 @@ func TestAHoldThatBeginsDuringADrainKeepsTheTemplateFromThePodsOnThePool(t *test
 				}
 			}
 			for i := range w.replicas {
-				if mayMove := lacksNode[i] && !w.paused; before.onOldPool(i) && w.slots[i].revision == w.update && !mayMove {
+				if before.onOldPool(i) && w.slots[i].revision == w.update && !lacksNode[i] {
 					t.Errorf("pod %d gets the template in STORY='%s'", i, &s)
 				}
 			}

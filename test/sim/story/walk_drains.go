@@ -56,7 +56,7 @@ func (kind drainWalk) tell(seed uint64, r *report) {
 // judgeLoss is P15, for a story in which etcd is healthy.
 func (s *story) judgeLoss() {
 	w := &s.ours
-	isPromised := w.group() == installedByDefault && !w.five
+	isPromised := w.group() != installedOtherwise && !w.five
 	if isPromised && w.lostQuorum && !s.twin.lostQuorum && !w.lostBesideOutage {
 		w.violate(losesNoMore, nobody, "only etcdroll loses the quorum, "+w.lostBeside)
 	}

@@ -62,8 +62,14 @@ type template struct {
 	objection    objection
 	minor, quota int  // steps above those of the first template
 	placement    int  // counts the changes of where its pods can run
+	content      int  // is the same in templates that differ only in their placement
 	byDigest     bool // the name of its image does not tell the version
 	worksFor     seconds
+}
+
+func (t template) placedAt(placement int) template {
+	t.placement = placement
+	return t
 }
 
 // nowhere is the placement of a template that no node takes, as after a typo in its selector.

@@ -118,7 +118,7 @@ func (s Story) pods() (list []Happening) {
 		if s.Attempts[i] > 1 {
 			restart.Text += fmt.Sprintf(", attempt %d", s.Attempts[i])
 		}
-		if ready.At = times.Ready; s.watches > 0 && times.Finished.IsZero() {
+		if ready.At = times.Ready; s.watches > 0 && times.Finished.IsZero() && n+1 != s.restarts { // the last one seldom waits
 			ready.Text += "; watching it for " + terminal.ShortDuration(s.watches.Seconds())
 		}
 		list = append(list, restart, ready, hookPassed(times.AfterEach, "hooks.afterEach passed for "+name, times.AfterEachJob))

@@ -138,6 +138,9 @@ func (d causeFinder) membersDown() Cause {
 		c.Advice = d.Report.Advice()
 		return c
 	}
+	if move := d.Observed.HeldMove(); move != nil && len(d.troubles) == 1 && first.Subject == d.Observed.Set.PodName(move.Index) {
+		return withHeldMove(c, first.Subject, move.Why)
+	}
 	// For a stranded pod, the new template is the cure. So the thing to deal with is what keeps that from it.
 	isStranded, wait := d.cluster.Deletion.Pod(first.Subject).Stranded && first.Cause == diagnosis.NoNode, d.waitBeforeRepair()
 	fault := d.rolloutFault()
@@ -161,6 +164,16 @@ func (d causeFinder) membersDown() Cause {
 		c.Advice = advice.Say(strings.TrimSpace(c.Advice.Text+" "+wait.Text)).Run(wait.Purpose, wait.Command)
 	default:
 		c.LastResort = wait
+	}
+	return c
+}
+
+// withHeldMove is for a pod that gets the template although the rollout waits for a person. So it does not advise to end that wait.
+func withHeldMove(c Cause, pod, obstacle string) Cause {
+	c.Advice = advice.Say("Wait. " + pod + " gets the held template once its rehearsal has passed on a new node, and the hold can stay.")
+	if obstacle != "" {
+		c.Evidence = append([]string{safetext.EachCause(obstacle, 2*causeWidth)}, c.Evidence...)
+		c.Advice = advice.Say("Remove that obstacle, or correct the template. " + pod + " then gets the held template, and the hold can stay.")
 	}
 	return c
 }

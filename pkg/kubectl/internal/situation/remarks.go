@@ -42,6 +42,7 @@ func (s *Situation) addRemarks() {
 	if o.Paused && s.Reason != rollout.ReasonPaused {
 		s.addNote(s.run("the StatefulSet is paused, so the rollout restarts no further member.", "To continue", "resume NAME"))
 	}
+	s.addHoldRemarks(o)
 	s.addTemplateRemarks(o)
 	for _, loop := range o.Loops() {
 		s.addWarning(string(loop.Kind), loop.What, loop.Advice)
@@ -49,6 +50,21 @@ func (s *Situation) addRemarks() {
 	// If etcd has no quorum, its silence says nothing about the function's connection.
 	if blind := plugin.BlindFunction(o); blind != "" && o.Set.Managed && HealthOf(s.Set, o).State != NoQuorum {
 		s.addWarning("blind", blind, s.run("", "To find the cause", "doctor -n NAMESPACE"))
+	}
+}
+
+// addHoldRemarks says what a held template for other nodes means for a drain.
+func (s *Situation) addHoldRemarks(o roll.Observed) {
+	if o.MayStrand() {
+		s.addWarning("may-strand", "an evicted member could stay down: the held template chooses other nodes, and may change more than that",
+			advice.Say("Before you drain the old nodes, let the rollout finish, or apply a template that changes only the selector, affinity, tolerations or spread."))
+	}
+	switch move := o.HeldMove(); {
+	case move == nil:
+	case move.Why == "":
+		s.addNote(advice.Say(o.Set.PodName(move.Index) + " has no node, so it gets the held template, which only chooses other nodes"))
+	default:
+		s.addWarning("held-move", o.Set.PodName(move.Index)+" has no node, and cannot get the held template yet: "+move.Why, advice.Advice{})
 	}
 }
 

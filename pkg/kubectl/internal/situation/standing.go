@@ -68,6 +68,8 @@ func (s *Situation) addStanding() {
 		s.Reason, s.WaitsFor, s.Remedy = o.Status.Reason, o.Record.Hold.WaitsFor, o.Advice(o.Status.Reason)
 	case o.Status.WaitsForSchedule() && o.Record.Target == o.Set.UpdateRevision:
 		s.Reason, s.WaitsUntil = o.Status.Reason, o.Record.WaitsUntil
+	case o.Record.Eviction != nil && o.IsOverdue(o.Record.Eviction.Index):
+		s.Says = "Kubernetes does not create " + o.Set.PodName(o.Record.Eviction.Index) + " again"
 	case o.Record.Eviction != nil:
 		s.Says = o.Set.PodName(o.Record.Eviction.Index) + " is being evicted, for example because its node is drained"
 	default:

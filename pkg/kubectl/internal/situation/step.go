@@ -27,6 +27,8 @@ func PlannedRestart(o roll.Observed, grace time.Duration) (index int, found bool
 	switch {
 	case IsHalted(o):
 		return 0, false
+	case isAllowed && o.IsOverdue(eviction.Index):
+		return 0, false
 	case isAllowed && o.Now.Before(roll.EvictionDeadline(*eviction, o.Snapshot)):
 		return eviction.Index, true
 	case step == nil, !IsRolling(o), o.Blocked():
